@@ -358,4 +358,19 @@ public interface Inspector {
      * @return the last reading
      */
     Status observeStatus();
+
+    /**
+     * Lists everything that needs an operator's attention: the {@linkplain Status#problems() reported problems}, and
+     * those of the nodes, lanes, children, rebuilds and queues. The command line, the console and Actuator show this
+     * list. It takes a few queries, whose number does not grow with the number of healthy children.
+     *
+     * <p>A node that crashed and is still registered is recognized after {@link #observeStatus()}, or by two calls
+     * that are a lease length apart.
+     *
+     * @param status a recent result of {@link Fanout#status()} or {@link #observeStatus()}
+     * @return the problems, errors first, and within a severity each cause before its consequences
+     */
+    default List<Status.Problem> problems(Status status) {
+        return status.problems();
+    }
 }

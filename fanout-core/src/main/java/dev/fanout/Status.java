@@ -22,7 +22,8 @@ import java.util.stream.Stream;
  *     database responds; it polls for events meanwhile
  * @param otherChildren each partition of the remaining attached children: those that this process does not declare, and
  *     the new generations of blue/green rebuilds
- * @param problems the problems that any process has {@linkplain Fanout#report reported}, errors first
+ * @param problems the problems that any process has {@linkplain Fanout#report reported}, errors first.
+ *     {@link Inspector#problems} adds those that follow from the rest of the status
  */
 public record Status(
         List<Lane> lanes,
@@ -41,7 +42,7 @@ public record Status(
          * processed while the backlog that feeds it shrinks.
          */
         BURST,
-        /** Events are late and the lag is not shrinking, or no node is processing them. An operator should act. */
+        /** Events are late and the lag is not shrinking, or their delivery keeps failing, or no node is processing them. An operator should act. */
         STUCK
     }
 
@@ -119,29 +120,43 @@ public record Status(
      *
      * @param at the time of the failure, by the database's clock
      * @param cause a description of the failure
+     * @param current whether it still holds up delivery: it happened while the oldest waiting event was due, and the
+     *     partition has made no progress since
      */
-    public record Failure(Instant at, String cause) {}
+    public record Failure(Instant at, String cause, boolean current) {
+
+        /**
+         * Creates a failure that is not current.
+         *
+         * @param at the time of the failure
+         * @param cause a description of the failure
+         */
+        public Failure(Instant at, String cause) {
+            this(at, cause, false);
+        }
+    }
 
     /** How urgent a {@link Problem} is. */
     public enum Severity {
         /** An operator should act, but no data is wrong or undeliverable yet. */
         WARNING,
-        /** Data is wrong or undeliverable. {@link #isHealthy()} is false. */
+        /** Data is wrong or undeliverable. If the problem is a reported one, {@link #isHealthy()} is false. */
         ERROR
     }
 
     /**
-     * A fault that lag and counts do not show. Its kind and subject identify it. Monitoring tools show all of its text,
+     * A fault with its cause and remedy. Its kind and subject identify it. Monitoring tools show all of its text,
      * and erasure does not change it, so keep payload values out of it.
      *
      * @param kind a constant for tools to match, such as {@code unserved_database}: up to 64 lowercase letters, digits
      *     and underscores
      * @param subject the name of the affected child, or of whatever else is affected; up to 500 characters
      * @param severity how urgent the problem is
+     * @param summary a headline that names the subject; {@link Fanout#report} does not store it
      * @param cause what is wrong; stored up to 4,000 characters
      * @param remedy what an operator should do; stored up to 4,000 characters
      */
-    public record Problem(String kind, String subject, Severity severity, String cause, String remedy) {
+    public record Problem(String kind, String subject, Severity severity, String summary, String cause, String remedy) {
 
         private static final Pattern KIND = Pattern.compile("[a-z0-9_]{1,64}");
 
@@ -156,8 +171,22 @@ public record Status(
                         "a problem's subject has " + subject.length() + " characters; shorten it to 500");
             }
             Objects.requireNonNull(severity, "severity");
+            Objects.requireNonNull(summary, "summary");
             Objects.requireNonNull(cause, "cause");
             Objects.requireNonNull(remedy, "remedy");
+        }
+
+        /**
+         * Creates a problem whose summary consists of its subject and kind.
+         *
+         * @param kind a constant for tools to match
+         * @param subject the name of what is affected
+         * @param severity how urgent the problem is
+         * @param cause what is wrong
+         * @param remedy what an operator should do
+         */
+        public Problem(String kind, String subject, Severity severity, String cause, String remedy) {
+            this(kind, subject, severity, subject + ": " + kind.replace('_', ' '), cause, remedy);
         }
     }
 

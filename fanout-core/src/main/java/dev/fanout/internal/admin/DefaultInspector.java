@@ -178,7 +178,7 @@ public final class DefaultInspector implements Inspector {
     }
 
     /** Returns the owner's name by resource, without revoked leases. */
-    private static Map<String, String> leaseOwners(Survey survey) {
+    static Map<String, String> leaseOwners(Survey survey) {
         Map<Long, String> names = survey.nodes().stream().collect(Collectors.toMap(Leases.Node::no, Leases.Node::name));
         Map<String, String> owners = new HashMap<>();
         for (Leases.Held lease : survey.leases()) {
@@ -190,7 +190,7 @@ public final class DefaultInspector implements Inspector {
         return owners;
     }
 
-    private static Map<Integer, String> owners(String child, Layout layout, Map<String, String> leaseOwners) {
+    static Map<Integer, String> owners(String child, Layout layout, Map<String, String> leaseOwners) {
         Map<Integer, String> owners = new HashMap<>();
         layout.attachment(child).map(layout::reading).ifPresent(set -> {
             for (int partition = set.first(); partition < set.end(); partition++) {
@@ -217,5 +217,10 @@ public final class DefaultInspector implements Inspector {
     @Override
     public Status observeStatus() {
         return new StatusObserver(engine).observe();
+    }
+
+    @Override
+    public List<Status.Problem> problems(Status status) {
+        return new ProblemFinder(engine, Objects.requireNonNull(status, "status")).find();
     }
 }

@@ -45,6 +45,7 @@ final class StatusObserver {
         this.store = engine.requireOpen();
         EngineConfig<?> config = engine.engineConfig();
         Survey survey = store.leases().survey();
+        engine.silentNodeFinder().observe(survey.nodes(), store.platform().nanoTime());
         this.layout = survey.layout();
         this.hasNodes = !survey.nodes().isEmpty();
         this.window = survey.nodes().stream()

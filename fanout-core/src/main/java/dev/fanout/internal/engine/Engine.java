@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.engine;
 
+import dev.fanout.internal.lag.SilentNodeFinder;
 import dev.fanout.Append;
 import dev.fanout.ClosedException;
 import dev.fanout.FanoutListener;
@@ -72,6 +73,7 @@ public final class Engine<T> {
     private final NotificationRouter notificationRouter;
     private final LayoutCache<T> layoutCache;
     private final LagMonitor lagMonitor;
+    private final SilentNodeFinder silentNodeFinder = new SilentNodeFinder();
     private final ConsumerManager consumerManager;
     private final WorkerRunner opening;
 
@@ -510,6 +512,10 @@ public final class Engine<T> {
     public Status status() {
         requireOpen();
         return lagMonitor.read();
+    }
+
+    public SilentNodeFinder silentNodeFinder() {
+        return silentNodeFinder;
     }
 
     public DeclaredInstances declaredInstances() {

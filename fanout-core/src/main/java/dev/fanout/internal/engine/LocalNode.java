@@ -111,6 +111,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         this.heartbeat = context.runner(membership);
         this.reconciling = context.runner(reconciler);
         this.monitoring = context.runner(lagMonitor);
+        lagMonitor.failureBuffer().onPending(monitoring::signal);
         this.relays = new LocalRelays(context);
         this.rebuilds = new RebuildWorkerFactory<>(store, engineConfig, childRegistry, new RevokedLeaseTracker());
         this.housekeeping = new Housekeeping<>(context, childRegistry, onRestore);

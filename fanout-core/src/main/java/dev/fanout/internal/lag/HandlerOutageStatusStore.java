@@ -59,15 +59,21 @@ public final class HandlerOutageStatusStore {
                         .failed(List.of(new Failed(stored.attachment().no(), 0, text))));
     }
 
+    /** Returns whether a stored failure is the report of a starved queue. */
+    public static boolean isReport(Status.Failure failure) {
+        return failure.cause().startsWith(PREFIX);
+    }
+
     /** Returns the queues with a current report. */
     synchronized Set<String> starved(List<Place> places, long now) {
         Map<String, Report> current = new HashMap<>();
         for (Place place : places) {
             place.failure()
-                    .filter(failure -> failure.cause().startsWith(PREFIX))
+                    .filter(HandlerOutageStatusStore::isReport)
                     .ifPresent(failure -> {
                         Report known = reports.get(place.child());
-                        boolean isSame = known != null && known.failure().equals(failure);
+                        boolean isSame = known != null && known.failure().at().equals(failure.at())
+&& known.failure().cause().equals(failure.cause());
                         current.put(place.child(), isSame ? known : new Report(failure, now));
                     });
         }

@@ -53,6 +53,9 @@ public final class LagMonitor implements Worker {
      */
     private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(10);
 
+    /** A failure is stored at once, and further ones at most this often. */
+    private static final long STORE_INTERVAL = Duration.ofSeconds(1).toNanos();
+
     /** How many stuck resources a log message names; the status lists all. */
     private static final int MAX_LOGGED = 5;
 
@@ -73,6 +76,9 @@ public final class LagMonitor implements Worker {
     private final Map<Integer, Long> lastRelayPolls = new HashMap<>();
     private final Map<String, State> reported = new HashMap<>();
     private final Map<String, Stall> stalls = new HashMap<>();
+
+    private volatile long pollAt;
+    private volatile long storeAt;
 
     /** The position of a cursor with pending events, and when it was first seen there. */
     private record Stall(long position, long since) {}
@@ -113,6 +119,8 @@ public final class LagMonitor implements Worker {
                 .plus(settings.pollInterval())
                 .plus(settings.heartbeatInterval())
                 .toNanos();
+        this.pollAt = platform.nanoTime();
+        this.storeAt = pollAt;
     }
 
     /** Returns the buffer of failures that this monitor stores for other processes. */
@@ -126,6 +134,7 @@ public final class LagMonitor implements Worker {
         lastRelayPolls.clear();
         stalls.clear();
         hosts.reset();
+        pollAt = platform.nanoTime();
     }
 
     @Override
@@ -139,20 +148,33 @@ public final class LagMonitor implements Worker {
     @Override
     public NextStep step() {
         failureBuffer.warnings().flush();
+        boolean due = platform.nanoTime() - pollAt >= 0;
         try {
-            poll();
-            return NextStep.after(interval);
+            if (due || platform.nanoTime() - storeAt >= 0) {
+                storeFailures();
+            }
+            if (due) {
+                poll();
+                pollAt = platform.nanoTime() + interval.toNanos();
+            }
         } catch (StoreUnavailableException down) {
             return NextStep.idleFor(interval);
+        }
+        long now = platform.nanoTime();
+        long wait = failureBuffer.pending().isEmpty() ? pollAt - now : Math.min(pollAt - now, storeAt - now);
+        return new NextStep(Math.max(0, wait), !due);
+    }
+
+    private void storeFailures() {
+        List<Failed> pending = failureBuffer.pending();
+        if (!pending.isEmpty()) {
+            storeAt = platform.nanoTime() + STORE_INTERVAL;
+            distances.failed(pending);
+            failureBuffer.stored(pending);
         }
     }
 
     private void poll() {
-        List<Failed> pending = failureBuffer.pending();
-        if (!pending.isEmpty()) {
-            distances.failed(pending);
-            failureBuffer.stored(pending);
-        }
         Status status = read();
         handlerOutageStatusStore.clearExpired(platform.nanoTime());
         Map<String, Lag> lags = lags(status.lanes(), status.children());
@@ -292,7 +314,18 @@ public final class LagMonitor implements Worker {
         }
         State state = lagTrendClassifier(Resource.PartitionResource.name(place.child(), place.partition()))
                 .classify(now, UpstreamBacklogCalculator.level(place), age, pipeline.isUpstreamDraining(place));
-        return new Lag(place.due() + place.ofHistory().unfilled(), age, state);
+        return new Lag(
+                place.due() + place.ofHistory().unfilled(),
+                age,
+                state == State.BURST && keepsFailing(place, now) ? State.STUCK : state);
+    }
+
+    /** An outage is not a burst. The wait tells it from a backlog that drains with occasional failures. */
+    private boolean keepsFailing(Place place, long now) {
+        Stall stall = stalls.get(Resource.PartitionResource.name(place.child(), place.partition()));
+        return stall != null
+                && now - stall.since() >= limits.late().toNanos() / 2
+                && place.failure().filter(Status.Failure::current).isPresent();
     }
 
     /**

@@ -12,6 +12,7 @@ public final class PartitionFailureBuffer {
 
     private final WarningThrottle warnings;
     private final Map<PartitionKey, Failed> pending = new LinkedHashMap<>();
+    private volatile Runnable onPending = () -> {};
 
     private record PartitionKey(int attachment, int partition) {}
 
@@ -24,9 +25,21 @@ public final class PartitionFailureBuffer {
         return warnings;
     }
 
+    /** Sets the action that runs when a failure arrives in the empty buffer. */
+    public void onPending(Runnable action) {
+        onPending = action;
+    }
+
     /** Records a failure, replacing the partition's previous one. */
-    public synchronized void add(Failed failed) {
-        pending.put(new PartitionKey(failed.attachment(), failed.partition()), failed);
+    public void add(Failed failed) {
+        boolean first;
+        synchronized (this) {
+            first = pending.isEmpty();
+            pending.put(new PartitionKey(failed.attachment(), failed.partition()), failed);
+        }
+        if (first) {
+            onPending.run();
+        }
     }
 
     synchronized List<Failed> pending() {

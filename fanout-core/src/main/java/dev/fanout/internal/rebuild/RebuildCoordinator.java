@@ -37,6 +37,9 @@ public final class RebuildCoordinator implements Worker {
     private static final long REPORT_INTERVAL = Duration.ofSeconds(1).toNanos();
     private static final long LOG_INTERVAL = Duration.ofSeconds(10).toNanos();
 
+    private static final String RESET_FAILED = "the store can't be emptied: ";
+    private static final String DROP_FAILED = " can't be dropped: ";
+
     private final Lease lease;
     private final Rebuilding rebuild;
     private final History history;
@@ -107,6 +110,16 @@ public final class RebuildCoordinator implements Worker {
         this.leaseGuard = leaseGuard;
         this.reportedAt = platform.nanoTime() - REPORT_INTERVAL;
         this.loggedAt = platform.nanoTime();
+    }
+
+    /** Returns the failure that the coordinator is retrying. A rebuild's cause can also be a finding or a parked entity's. */
+    public static Optional<String> failure(Rebuild rebuild) {
+        return rebuild.cause()
+                .filter(cause -> switch (rebuild.state()) {
+                    case EMPTYING -> cause.startsWith(RESET_FAILED);
+                    case DROPPING -> cause.matches("(?s)copy \\d+" + DROP_FAILED + ".*");
+                    default -> false;
+                });
     }
 
     @Override
@@ -217,8 +230,8 @@ public final class RebuildCoordinator implements Worker {
         resetUnconfirmed = true;
         try {
             store.reset();
-        } catch (Exception failure) {
-            history.blame(lease, rebuild, "the store can't be emptied: " + FailureText.full(failure));
+        } catch (Throwable failure) {
+            history.blame(lease, rebuild, RESET_FAILED + FailureText.full(failure));
             throw failure;
         }
     }
@@ -226,13 +239,13 @@ public final class RebuildCoordinator implements Worker {
     private void drop() throws Exception {
         try {
             store.drop(rebuild.generation());
-        } catch (Exception failure) {
+        } catch (Throwable failure) {
             // A drill's cause holds its findings, and must not be overwritten.
             if (rebuild.form() != Rebuild.Form.DRILL) {
                 history.blame(
                         lease,
                         rebuild,
-                        "copy " + rebuild.generation() + " can't be dropped: " + FailureText.full(failure));
+                        "copy " + rebuild.generation() + DROP_FAILED + FailureText.full(failure));
             }
             throw failure;
         }

@@ -139,6 +139,14 @@ final class MemoryDistances implements Distances, AuditRecords.Provider {
         Optional<RebuildRow> backfilling = database.rebuilds.backfilling(attachment, partition);
         Duration rebuilding =
                 backfilling.map(rebuildRow -> since(rebuildRow.began(), now)).orElse(Duration.ZERO);
+long due =                 (attachment.delay().isZero() ? head : firstNotDue(pending, published, head)) - cursor.position();
+Duration age = pending.stream()
+                        .findFirst()
+                        .map(logRow -> since(logRow.committedAt(), published))
+                        .filter(age -> age.compareTo(rebuilding) > 0)
+                        .orElse(rebuilding);
+        boolean waiting = due > 0 || backfilling.isPresent();
+        Instant advancedAt = database.progress.advanced(cursorKey).orElse(Instant.MIN);
         return new Place(
                 attachment.child(),
                 stream,
@@ -146,12 +154,7 @@ final class MemoryDistances implements Distances, AuditRecords.Provider {
                 head,
                 cursor,
                 child.needsRebuild(),
-                (attachment.delay().isZero() ? head : firstNotDue(pending, published, head)) - cursor.position(),
-                pending.stream()
-                        .findFirst()
-                        .map(logRow -> since(logRow.committedAt(), published))
-                        .filter(age -> age.compareTo(rebuilding) > 0)
-                        .orElse(rebuilding),
+due, age,
                 database.log
                         .at(at.stream(), partition, cursor.position() - 1)
                         // a new generation starts after records that its predecessor processed
@@ -160,7 +163,8 @@ final class MemoryDistances implements Distances, AuditRecords.Provider {
                                 .advanced(cursorKey)
                                 .map(advanced -> since(logRow.committedAt().plus(attachment.delay()), advanced)))
                         .orElse(Duration.ZERO),
-                database.progress.failure(cursorKey),
+                database.progress.failure(cursorKey).map(failure -> new Status.Failure(failure.at(), failure.cause(),
+ waiting && !failure.at().isBefore(now.minus(age)) && !failure.at().isBefore(advancedAt))),
                 drill(attachment),
                 ofHistory(attachment, at, backfilling));
     }

@@ -158,7 +158,7 @@ public final class PostgresLagStore
         return cause == null
                 ? Optional.empty()
                 : Optional.of(
-                        new Status.Failure(Instant.EPOCH.plus(row.getLong("failed_at"), ChronoUnit.MICROS), cause));
+                        new Status.Failure(Instant.EPOCH.plus(row.getLong("failed_at"), ChronoUnit.MICROS), cause, row.getBoolean("failing")));
     }
 
     private static Optional<Status.Drill> drill(ResultSet row) throws SQLException {

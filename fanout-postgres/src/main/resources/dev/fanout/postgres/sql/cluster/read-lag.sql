@@ -3,8 +3,9 @@
 -- Parameters: none
 -- Returns for a lane: a null child, its number, waiting, age, silence, asleep and relay of the view backlog, and the latest time before which
 --   history was pruned, which all lanes share; for a child's partition: the
---   columns of the view progress, the last failure, the last drill's result, and the nodes that can run the child. Times in microseconds.
--- Reads: the views backlog and progress, which say by what index; failure by primary key; rebuild by rebuild_child_key; pruned, a row for each stream;
+--   columns of the view progress, the last failure and whether it still holds up delivery, the last drill's result, and the nodes that can
+--   run the child. Times in microseconds.
+-- Reads: the views backlog and progress, which say by what index; failure and cursor by primary key; rebuild by rebuild_child_key; pruned, a row for each stream;
 --   attachment by primary key; node (small) · Locks: nothing
 -- MUST follow plan-by-index.sql: with many children it looks expensive, and would be compiled for seconds each time.
 select null::text as child, null::text as stream, b.lane as no, b.waiting as due,
@@ -13,7 +14,7 @@ select null::text as child, null::text as stream, b.lane as no, b.waiting as due
        (extract(epoch from b.asleep) * 1000000)::bigint as asleep,
        (extract(epoch from b.relay) * 1000000)::bigint as took,
        0 as head, 0 as step, 0 as position, 0 as applied, 0 as gated, 0 as skipped, 0 as filtered, 0 as parked, 0 as discarded, 0 as lost,
-       false as needs_rebuild, null::bigint as failed_at, null::text as cause,
+       false as needs_rebuild, null::bigint as failed_at, null::text as cause, false as failing,
        null::bigint as drilled_at, null::text as difference,
        (select (extract(epoch from max(u.before)) * 1000000)::bigint from ${schema}.pruned u) as history_from,
        0 as parked_of_history, 0 as unfilled, 0 as examined,
@@ -24,6 +25,11 @@ select p.child, p.stream_name, p.partition, p.due - p.position,
        (extract(epoch from p.age) * 1000000)::bigint, null, null, (extract(epoch from p.apply) * 1000000)::bigint,
        p.head, p.step, p.position, p.applied, p.gated, p.skipped, p.filtered, p.parked, p.discarded, p.lost,
        p.needs_rebuild, (extract(epoch from f.failed_at) * 1000000)::bigint, f.cause,
+       -- statement_timestamp() precedes the view's clock, so a failure right after the event's publication counts
+       case when (p.due > p.position or p.unfilled > 0) and f.failed_at > pg_catalog.statement_timestamp() - p.age
+            then f.failed_at > (select k.advanced_at from ${schema}.cursor k
+                                 where k.attachment = p.attachment and k.partition = p.partition and k.step = p.step)
+            else false end,
        (extract(epoch from r.ended_at) * 1000000)::bigint, r.cause, null,
        p.parked_of_history, p.unfilled, p.examined,
        a.paused, h.nodes, h.heartbeats, h.lease_length

@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import static dev.fanout.internal.admin.ProblemFinder.severity;
+import static dev.fanout.internal.admin.ProblemText.backlog;
+import static dev.fanout.internal.admin.ProblemText.count;
+import static dev.fanout.internal.admin.ProblemText.duration;
+import static dev.fanout.internal.admin.ProblemText.firstLine;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.ParkedEntity;
+import dev.fanout.Rebuild;
+import dev.fanout.Status;
+import dev.fanout.Status.Lag;
+import dev.fanout.Status.Problem;
+import dev.fanout.Status.Severity;
+import dev.fanout.Status.State;
+import dev.fanout.internal.lag.HandlerOutageStatusStore;
+import dev.fanout.internal.rebuild.RebuildCoordinator;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Leases.Node;
+import dev.fanout.spi.Leases.Survey;
+import dev.fanout.spi.Store;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+
+/** Explains the status of children. It queries the store only for a child that is rebuilt or has parked events. */
+final class ChildProblemFinder {
+
+    /** The number of children for which the cause of a parked entity is read. Each costs a query. */
+    private static final int MAX_CAUSE_QUERIES = 10;
+
+    /** The share of the retention from which an unread record is reported, as by the doctor's default. */
+    private static final double RETENTION_USED = 0.8;
+
+    private final Store<?> store;
+    private final Survey survey;
+    private final List<Node> live;
+    private int causeQueries;
+
+    /** A child with its partitions and its running rebuild. */
+    private record Subject(Attachment attachment, List<Status.Child> partitions, Optional<Rebuild> rebuild) {
+
+        String name() {
+            return attachment.child();
+        }
+
+        long sum(ToLongFunction<Status.Child> count) {
+            return partitions.stream().mapToLong(count).sum();
+        }
+
+        /** Returns the total backlog, with the age and the state of the worst partition. */
+        Lag lag() {
+            List<Lag> lags = partitions.stream().map(Status.Child::lag).toList();
+            return new Lag(
+                    lags.stream().mapToLong(Lag::events).sum(),
+                    lags.stream().map(Lag::age).max(Comparator.naturalOrder()).orElse(Duration.ZERO),
+                    lags.stream().map(Lag::state).max(Comparator.naturalOrder()).orElse(State.OK));
+        }
+
+        boolean isStuck() {
+            return lag().state() == State.STUCK;
+        }
+
+        /** Returns a problem that is an error once the child is stuck. */
+        Problem delayed(String kind, String condition, String cause, String remedy) {
+            return new Problem(
+                    kind, name(), severity(isStuck()), name() + " " + condition + backlog(lag()), cause, remedy);
+        }
+
+        /** Returns the cause of the newest failure that still holds up delivery. */
+        Optional<String> currentFailure() {
+            return partitions.stream()
+                    .flatMap(partition -> partition.failure().stream())
+                    .filter(failure -> failure.current() || (isStuck() && HandlerOutageStatusStore.isReport(failure)))
+                    .max(Comparator.comparing(Status.Failure::at))
+                    .map(failure -> firstLine(failure.cause()));
+        }
+    }
+
+    ChildProblemFinder(Store<?> store, Survey survey, List<Node> live) {
+        this.store = store;
+        this.survey = survey;
+        this.live = live;
+    }
+
+    List<Problem> find(Attachment attachment, List<Status.Child> partitions) {
+        Optional<Rebuild> rebuild = survey.layout().rebuilds().stream()
+                .filter(running -> running.child().equals(attachment.child()))
+                .findFirst()
+                .flatMap(store.history()::rebuild)
+                .filter(running -> !running.state().isOver());
+        Subject child = new Subject(attachment, partitions, rebuild);
+        Optional<Problem> rebuildFailure = rebuildFailure(child);
+        // A rebuild in place stops delivery, so its failure is the whole explanation of the lag.
+        Optional<Problem> delivery = delivery(child)
+                .filter(found -> rebuildFailure.isEmpty()
+                        || !isRebuiltInPlace(child)
+                        || !List.of("stuck", "late", "store_down").contains(found.kind()));
+        return Stream.of(
+                        rebuildFailure,
+                        delivery,
+                        retention(child, rebuildFailure.or(() -> delivery)),
+                        incomplete(child),
+                        parked(child))
+                .flatMap(Optional::stream)
+                .toList();
+    }
+
+    private static boolean isRebuiltInPlace(Subject child) {
+        return child.rebuild()
+                .filter(rebuild -> rebuild.form() == Rebuild.Form.IN_PLACE)
+                .isPresent();
+    }
+
+    private static Optional<Problem> rebuildFailure(Subject child) {
+        boolean inPlace = isRebuiltInPlace(child);
+        boolean backfilling = inPlace || child.attachment().isCopy();
+        Optional<String> stalled = child.rebuild().flatMap(RebuildCoordinator::failure);
+        String name = child.attachment().declared();
+        return stalled.or(() -> backfilling && !child.attachment().paused() ? child.currentFailure() : Optional.empty())
+                .map(cause -> new Problem(
+                        "rebuild_failing",
+                        child.name(),
+                        severity(backfilling && (stalled.isPresent() || child.isStuck())),
+                        "the rebuild of " + name + " is failing",
+                        firstLine(cause),
+                        "Fix the cause; the rebuild retries by itself. To give up, run `fanout rebuild --cancel " + name
+                                + "`."));
+    }
+
+    private Optional<Problem> delivery(Subject child) {
+        String name = child.name();
+        if (child.attachment().paused()) {
+            return Optional.of(child.delayed(
+                    "paused",
+                    "is paused",
+                    "it receives no events until it is resumed",
+                    "Run `fanout resume " + name + "` before retention removes events that it has not read."));
+        }
+        if (live.stream()
+                .noneMatch(node -> node.children().contains(child.attachment().declared()))) {
+            return Optional.of(child.delayed(
+                    "unowned",
+                    "has no node",
+                    "no running node declares this child",
+                    "Start a node that declares it. If it is obsolete, run `fanout detach " + name + "`."));
+        }
+        Optional<String> failure = child.currentFailure();
+        if (failure.isPresent()) {
+            return child.attachment().isCopy()
+                    ? Optional.empty()
+                    : Optional.of(child.delayed(
+                            "store_down", "is failing", failure.get(), "Fix the cause; delivery resumes by itself."));
+        }
+        return switch (child.lag().state()) {
+            case OK -> Optional.empty();
+            case BURST ->
+                Optional.of(child.delayed(
+                        "late",
+                        "is late",
+                        "no delivery is failing; " + suspect(child, "is working off a backlog, or is blocked"),
+                        "No action is needed while the lag falls: see `fanout watch`."));
+            case STUCK ->
+                Optional.of(child.delayed(
+                        "stuck",
+                        "is stuck",
+                        "no delivery is failing; " + suspect(child, "may be slow, blocked or dead"),
+                        "Look for a hanging call in the owner's thread dump, and run `fanout doctor`."));
+        };
+    }
+
+    private String suspect(Subject child, String condition) {
+        TreeSet<String> owners = new TreeSet<>(DefaultInspector.owners(
+                        child.name(), survey.layout(), DefaultInspector.leaseOwners(survey))
+                .values());
+        return owners.isEmpty()
+                ? "no node has taken the child, so the nodes that declare it may be dead or frozen"
+                : "node " + String.join(", ", owners) + " " + condition;
+    }
+
+    /** A delayed child is behind by its delay on purpose, so only the time after the delay counts. */
+    private Optional<Problem> retention(Subject child, Optional<Problem> obstacle) {
+        Duration late = child.partitions().stream()
+                .filter(partition -> partition.pending() > 0)
+                .map(partition -> partition.lag().age())
+                .max(Comparator.naturalOrder())
+                .orElse(Duration.ZERO);
+        Duration delay = child.attachment().delay();
+        return survey.layout().stream(child.attachment().stream())
+                .filter(stream -> !late.isZero()
+                        && seconds(late) >= RETENTION_USED * (seconds(stream.retention()) - seconds(delay)))
+                .map(stream -> new Problem(
+                        "retention_near",
+                        child.name(),
+                        Severity.ERROR,
+                        child.name() + " is about to lose events to retention",
+                        "its oldest unread event is " + duration(late.plus(delay)) + " old, and stream " + stream.name()
+                                + " keeps events for " + duration(stream.retention())
+                                + obstacle.map(found -> "; " + found.cause()).orElse(""),
+                        (child.attachment().paused()
+                                        ? "Run `fanout resume " + child.name() + "`"
+                                        : "Let the child catch up")
+                                + ", or declare a longer retention(..) for the stream and restart a node."));
+    }
+
+    /** A retention can be too long for a count of milliseconds. */
+    private static double seconds(Duration duration) {
+        return duration.toSeconds() + duration.toNanosPart() / 1e9;
+    }
+
+    private static Optional<Problem> incomplete(Subject child) {
+        if (child.partitions().stream().noneMatch(Status.Child::needsRebuild)
+                || child.attachment().isCopy()) {
+            return Optional.empty();
+        }
+        String name = child.name();
+        if (child.rebuild().isPresent()) {
+            return Optional.of(new Problem(
+                    "rebuilding",
+                    name,
+                    Severity.WARNING,
+                    name + " is being rebuilt",
+                    firstLine(child.rebuild().get().toString()),
+                    "Its store is incomplete until the rebuild ends: see `fanout rebuild --follow " + name + "`."));
+        }
+        long lost = child.sum(Status.Child::lost);
+        String cause = lost > 0
+                ? "retention removed " + count(lost, "event") + " before the child read them"
+                : child.partitions().stream()
+                        .flatMap(partition -> partition.drill().flatMap(Status.Drill::difference).stream())
+                        .findFirst()
+                        .map(difference -> "a drill found a difference: " + firstLine(difference))
+                        .orElse(
+                                "its store was emptied, the database was restored, or a rebuild was cancelled or forced");
+        return Optional.of(new Problem(
+                lost > 0 ? "lost_records" : "needs_rebuild",
+                name,
+                Severity.WARNING,
+                name + " needs a rebuild",
+                cause,
+                "Run `fanout rebuild " + name + "`."));
+    }
+
+    private Optional<Problem> parked(Subject child) {
+        long parked = child.sum(Status.Child::parked);
+        if (parked == 0) {
+            return Optional.empty();
+        }
+        String name = child.name();
+        String cause = "the causes are listed with the parked entities";
+        String command = "parked list";
+        if (causeQueries++ < MAX_CAUSE_QUERIES) {
+            List<ParkedEntity> oldest = store.parked().list(child.attachment(), 1);
+            if (!oldest.isEmpty()) {
+                cause = firstLine(oldest.get(0).cause());
+            } else if (child.attachment().kind().equals(ChildSpec.Kind.QUEUE.name())) {
+                cause = "the filter of an instance fails";
+                command = "queue depths";
+            } else {
+                cause = "the events are being requeued or discarded";
+            }
+        }
+        return Optional.of(new Problem(
+                "parked_events",
+                name,
+                Severity.WARNING,
+                name + " has " + count(parked, "parked event"),
+                cause,
+                "Run `fanout " + command + " " + name + "`. Fix the cause and requeue, or discard."));
+    }
+}

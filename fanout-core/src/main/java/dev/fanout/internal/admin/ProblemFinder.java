@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import static dev.fanout.internal.admin.ProblemText.backlog;
+import static dev.fanout.internal.admin.ProblemText.duration;
+
+import dev.fanout.Status;
+import dev.fanout.Status.Problem;
+import dev.fanout.Status.Severity;
+import dev.fanout.Status.State;
+import dev.fanout.internal.engine.Engine;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Leases.Node;
+import dev.fanout.spi.Leases.Survey;
+import dev.fanout.spi.Store;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Builds the one list of problems that the command line, the console, Actuator and the meters show. */
+final class ProblemFinder {
+
+    /** Stands for every kind that {@link #CAUSES_FIRST} does not list. */
+    private static final String OTHER = "*";
+
+    /** Within a severity, each kind precedes the kinds that it can cause. */
+    private static final List<String> CAUSES_FIRST = List.of(
+            "no_nodes",
+            "dead_node",
+            "relay_stuck",
+            "unowned",
+            "rebuild_failing",
+            "store_down",
+            "store_emptied",
+            "retention_near",
+            "paused",
+            "unconsumed_queue",
+            "stuck",
+            "lost_records",
+            "needs_rebuild",
+            "parked_events",
+            "dead_queue_items",
+            OTHER,
+            "rebuilding",
+            "relay_late",
+            "late",
+            "listen_down");
+
+    /** A relay that has not polled for this long is not merely slow. */
+    private static final Duration SILENT_AFTER = Duration.ofSeconds(10);
+
+    private final Store<?> store;
+    private final Status status;
+    private final Survey survey;
+    private final List<Node> silent;
+    private final List<Node> live;
+    private final List<Problem> problems = new ArrayList<>();
+
+    ProblemFinder(Engine<?> engine, Status status) {
+        this.store = engine.requireOpen();
+        this.status = status;
+        this.survey = store.leases().survey();
+        this.silent = engine.silentNodeFinder()
+                .observe(survey.nodes(), store.platform().nanoTime());
+        this.live = new ArrayList<>(survey.nodes());
+        live.removeAll(silent);
+    }
+
+    List<Problem> find() {
+        checkNodes();
+        status.lanes().forEach(this::checkLane);
+        checkChildren();
+        if (status.deaf()) {
+            problems.add(new Problem(
+                    "listen_down",
+                    "this process",
+                    Severity.WARNING,
+                    "this process has lost its LISTEN connection",
+                    "the database responds, but the connection cannot be restored, so delivery continues by polling",
+                    "Check the direct connection and the database's connection limits."));
+        }
+        problems.addAll(status.problems());
+        problems.sort(Comparator.comparing(Problem::severity).reversed().thenComparing(ProblemFinder::rank));
+        return List.copyOf(problems);
+    }
+
+    private static int rank(Problem problem) {
+        return CAUSES_FIRST.indexOf(CAUSES_FIRST.contains(problem.kind()) ? problem.kind() : OTHER);
+    }
+
+    /** A lag decides the severity of what delays it, so that an error means the same as in {@link Status#isHealthy}. */
+    static Severity severity(boolean stuck) {
+        return stuck ? Severity.ERROR : Severity.WARNING;
+    }
+
+    private void checkNodes() {
+        if (live.isEmpty() && !status.lanes().isEmpty()) {
+            boolean stuck = Stream.concat(
+                            status.lanes().stream().map(Status.Lane::lag),
+                            status.allChildren().stream().map(Status.Child::lag))
+                    .anyMatch(lag -> lag.state() == State.STUCK);
+            problems.add(new Problem(
+                    "no_nodes",
+                    "nodes",
+                    severity(stuck),
+                    "no node is running",
+                    silent.isEmpty()
+                            ? "every node has stopped, or none has started"
+                            : "no heartbeat comes from "
+                                    + silent.stream().map(Node::name).sorted().collect(Collectors.joining(", ")),
+                    "Start the application. If it runs, check its connection to the database with `fanout doctor`."));
+            return;
+        }
+        for (Node node : silent) {
+            boolean stuck = status.allChildren().stream()
+                    .anyMatch(child -> child.lag().state() == State.STUCK
+                            && node.children().contains(child.child()));
+            problems.add(new Problem(
+                    "dead_node",
+                    node.name().substring(0, Math.min(node.name().length(), 500)),
+                    severity(stuck),
+                    "node " + node.name() + " is dead, frozen or cut off from the database",
+                    "it has sent no heartbeat for over " + duration(node.leaseLength()),
+                    "Restart it. Other nodes take over the children that they declare."));
+        }
+    }
+
+    private void checkLane(Status.Lane lane) {
+        Status.Lag lag = lane.lag();
+        if (lag.state() == State.OK) {
+            return;
+        }
+        boolean stuck = lag.state() == State.STUCK;
+        problems.add(new Problem(
+                stuck ? "relay_stuck" : "relay_late",
+                "lane/" + lane.lane(),
+                severity(stuck),
+                "lane " + lane.lane() + " is " + (stuck ? "stuck" : "late") + backlog(lag),
+                lane.silence()
+                        .map(silence -> (silence.compareTo(SILENT_AFTER) > 0
+                                        ? "the relay's node is dead, frozen or cut off from the database; it"
+                                        : "the relay")
+                                + " last polled " + duration(silence) + " ago")
+                        .orElse("no node runs the relay"),
+                live.isEmpty() ? "Start the application." : "Check the nodes' logs, and run `fanout doctor`."));
+    }
+
+    private void checkChildren() {
+        Map<String, List<Status.Child>> partitions =
+                status.allChildren().stream().collect(Collectors.groupingBy(Status.Child::child));
+        ChildProblemFinder finder = new ChildProblemFinder(store, survey, live);
+        survey.layout().attachments().stream()
+                .sorted(Comparator.comparing(Layout.Attachment::child))
+                .forEach(child -> problems.addAll(
+                        finder.find(child, partitions.getOrDefault(child.child(), List.of()))));
+    }
+}
