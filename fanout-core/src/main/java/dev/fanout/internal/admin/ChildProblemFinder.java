@@ -176,9 +176,9 @@ final class ChildProblemFinder {
     }
 
     private String suspect(Subject child, String condition) {
-        TreeSet<String> owners = new TreeSet<>(DefaultInspector.owners(
-                        child.name(), survey.layout(), DefaultInspector.leaseOwners(survey))
-                .values());
+        TreeSet<String> owners = new TreeSet<>(
+                DefaultInspector.owners(child.name(), survey.layout(), DefaultInspector.leaseOwners(survey))
+                        .values());
         return owners.isEmpty()
                 ? "no node has taken the child, so the nodes that declare it may be dead or frozen"
                 : "node " + String.join(", ", owners) + " " + condition;

@@ -155,7 +155,7 @@ final class ProblemFinder {
         ChildProblemFinder finder = new ChildProblemFinder(store, survey, live);
         survey.layout().attachments().stream()
                 .sorted(Comparator.comparing(Layout.Attachment::child))
-                .forEach(child -> problems.addAll(
-                        finder.find(child, partitions.getOrDefault(child.child(), List.of()))));
+                .forEach(child ->
+                        problems.addAll(finder.find(child, partitions.getOrDefault(child.child(), List.of()))));
     }
 }

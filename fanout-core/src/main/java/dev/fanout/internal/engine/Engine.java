@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.engine;
 
-import dev.fanout.internal.lag.SilentNodeFinder;
 import dev.fanout.Append;
 import dev.fanout.ClosedException;
 import dev.fanout.FanoutListener;
@@ -17,6 +16,7 @@ import dev.fanout.internal.consumer.ConsumerManager;
 import dev.fanout.internal.consumer.DeclaredInstances;
 import dev.fanout.internal.lag.HandlerOutageStatusStore;
 import dev.fanout.internal.lag.LagMonitor;
+import dev.fanout.internal.lag.SilentNodeFinder;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.DatabaseOutageTracker;

@@ -68,14 +68,13 @@ public final class HandlerOutageStatusStore {
     synchronized Set<String> starved(List<Place> places, long now) {
         Map<String, Report> current = new HashMap<>();
         for (Place place : places) {
-            place.failure()
-                    .filter(HandlerOutageStatusStore::isReport)
-                    .ifPresent(failure -> {
-                        Report known = reports.get(place.child());
-                        boolean isSame = known != null && known.failure().at().equals(failure.at())
-&& known.failure().cause().equals(failure.cause());
-                        current.put(place.child(), isSame ? known : new Report(failure, now));
-                    });
+            place.failure().filter(HandlerOutageStatusStore::isReport).ifPresent(failure -> {
+                Report known = reports.get(place.child());
+                boolean isSame = known != null
+                        && known.failure().at().equals(failure.at())
+                        && known.failure().cause().equals(failure.cause());
+                current.put(place.child(), isSame ? known : new Report(failure, now));
+            });
         }
         reports = current;
         return queues(report -> now - report.firstSeen() < EXPIRY);

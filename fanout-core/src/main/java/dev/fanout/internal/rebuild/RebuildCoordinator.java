@@ -114,12 +114,11 @@ public final class RebuildCoordinator implements Worker {
 
     /** Returns the failure that the coordinator is retrying. A rebuild's cause can also be a finding or a parked entity's. */
     public static Optional<String> failure(Rebuild rebuild) {
-        return rebuild.cause()
-                .filter(cause -> switch (rebuild.state()) {
-                    case EMPTYING -> cause.startsWith(RESET_FAILED);
-                    case DROPPING -> cause.matches("(?s)copy \\d+" + DROP_FAILED + ".*");
-                    default -> false;
-                });
+        return rebuild.cause().filter(cause -> switch (rebuild.state()) {
+            case EMPTYING -> cause.startsWith(RESET_FAILED);
+            case DROPPING -> cause.matches("(?s)copy \\d+" + DROP_FAILED + ".*");
+            default -> false;
+        });
     }
 
     @Override

@@ -5,7 +5,6 @@ import dev.fanout.Children;
 import dev.fanout.Inspector;
 import dev.fanout.Status;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -48,14 +47,11 @@ record ChildStatus(Inspector.Child child, List<Status.Child> partitions) {
                 .max(Comparator.comparing(Status.Failure::at));
     }
 
-    /** Returns the last failure that is newer than its partition's backlog. An older one cannot explain the backlog. */
+    /** Returns the last failure that still holds up delivery. */
     Optional<Status.Failure> currentFailure() {
-        Instant now = Instant.now();
         return partitions.stream()
-                .filter(partition -> partition.lag().events() > 0)
-                .flatMap(partition -> partition.failure().stream()
-                        .filter(failure ->
-                                failure.at().isAfter(now.minus(partition.lag().age()))))
+                .flatMap(partition -> partition.failure().stream())
+                .filter(Status.Failure::current)
                 .max(Comparator.comparing(Status.Failure::at));
     }
 

@@ -3,6 +3,7 @@ package dev.fanout.cli;
 
 import dev.fanout.FanoutException;
 import dev.fanout.Inspector.TableSize;
+import dev.fanout.Status;
 import dev.fanout.postgres.Doctor;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Prints the findings of {@link Doctor}, worst first. */
+/** Prints the findings of {@link Doctor}, worst first, and the children's failures. */
 @Command(name = "doctor", description = "Check the database for common faults. Connect as the application does.")
 final class DoctorCommand implements Action {
 
@@ -41,8 +42,24 @@ final class DoctorCommand implements Action {
         Exit exit = findings.isEmpty()
                 ? Exit.OK
                 : findings.get(0).severity() == Doctor.Severity.ERROR ? Exit.CRITICAL : Exit.WARNING;
-        if (findings.isEmpty()) {
+        String unchecked = "";
+        List<Map<String, Object>> problemsJson = List.of();
+        // After an error, the engine may be unable to open the schema.
+        if (exit != Exit.CRITICAL) {
+            try {
+                ProblemReport problems = failures(session);
+                lines.addAll(problems.exit().compareTo(exit) > 0 ? 0 : lines.size(), problems.lines());
+                problemsJson = problems.json();
+                exit = problems.exit().compareTo(exit) > 0 ? problems.exit() : exit;
+            } catch (FanoutException | CommandFailure unreadable) {
+                unchecked = "The children's problems were not checked: " + firstLine(unreadable);
+            }
+        }
+        if (lines.isEmpty()) {
             lines.add("OK: no faults in " + session.target());
+        }
+        if (!unchecked.isEmpty()) {
+            lines.add(unchecked);
         }
         Doctor.DiskUse disk = new Doctor.DiskUse(List.of(), Optional.empty());
         lines.add("");
@@ -50,11 +67,7 @@ final class DoctorCommand implements Action {
             disk = doctor.diskUse();
             lines.addAll(describe(disk));
         } catch (FanoutException unreadable) {
-            lines.add("The table sizes are not available: "
-                    + String.valueOf(unreadable.getMessage())
-                            .lines()
-                            .findFirst()
-                            .orElse(""));
+            lines.add("The table sizes are not available: " + firstLine(unreadable));
         }
         session.output()
                 .result(
@@ -63,6 +76,8 @@ final class DoctorCommand implements Action {
                                 exit,
                                 "findings",
                                 findings.stream().map(DoctorCommand::json).toList(),
+                                "problems",
+                                problemsJson,
                                 "tables",
                                 disk.tables().stream()
                                         .map(DoctorCommand::tableJson)
@@ -71,6 +86,22 @@ final class DoctorCommand implements Action {
                                 disk.suggestion()),
                         lines);
         return exit;
+    }
+
+    /** Returns the problems that stop delivery or make data wrong. The database can be faultless all the same. */
+    private static ProblemReport failures(Session session) {
+        Status status = session.fanout().status();
+        return new ProblemReport(
+                session,
+                status,
+                session.fanout().inspect().problems(status).stream()
+                        .filter(problem -> problem.severity() == Status.Severity.ERROR
+                                || List.of("store_down", "rebuild_failing").contains(problem.kind()))
+                        .toList());
+    }
+
+    private static String firstLine(Exception failure) {
+        return String.valueOf(failure.getMessage()).lines().findFirst().orElse("");
     }
 
     private static Map<String, Object> json(Doctor.Finding finding) {

@@ -148,7 +148,7 @@ class CommandsTest {
 
         assertThat(run("status").exits(1).out())
                 .startsWith(
-                        "WARNING: search has 1 parked event\n  cause: mapping rejects field price\n  next:  fanout parked list search\n");
+                        "WARNING: search has 1 parked event: mapping rejects field price\n  cause: mapping rejects field price\n  next:  fanout parked list search\n");
         assertThat(run("parked list search").exits(0).out())
                 .contains("fanout parked show search asset a", "fanout parked requeue --all search");
         assertThat(run("parked show search asset a").exits(0).out())
@@ -293,8 +293,8 @@ class CommandsTest {
 
         app.fanout.stop(Duration.ofSeconds(10));
         assertThat(run("status").exits(2).out())
-                .startsWith("CRITICAL: lane 0 is stuck")
-                .contains("no running node declares this child");
+                .startsWith("CRITICAL: no node is running")
+                .contains("lane 0 is stuck", "no running node declares this child");
     }
 
     @Test
@@ -496,7 +496,7 @@ class CommandsTest {
             eventually(() -> app.fanout.status().waiting() == 0);
 
             assertThat(run("status --late 1ms").exits(2).out())
-                    .contains("search is stuck", "no delivery has failed; node node-a")
+                    .contains("search is stuck", "no delivery is failing; node node-a")
                     .doesNotContain("old error");
         } finally {
             blocked.countDown();

@@ -103,18 +103,11 @@ final class AuditPages {
 
     private Page page() {
         String name = audit.name();
-        Problems finder = new Problems(exchange);
         List<Finding> findings = exchange.fanout().audits().findings(name, MAX_ROWS);
         Model model = summary()
                 .with("activity", activity())
                 .with("childUrl", audit.shadow() ? "" : exchange.childUrl(name))
-                .withList(
-                        "problems",
-                        problems.stream()
-                                .map(finder::reported)
-                                .sorted(Problems.MOST_URGENT_FIRST)
-                                .map(found -> found.model().with("fix", "").with("key", found.title()))
-                                .toList())
+                .withList("problems", problems.stream().map(Problems::model).toList())
                 .withList("findings", findings.stream().map(this::row).toList())
                 .with("total", audit.findings())
                 .with("cutAt", audit.findings() > findings.size() ? findings.size() : 0)

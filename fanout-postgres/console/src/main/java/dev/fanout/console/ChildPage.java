@@ -29,11 +29,12 @@ final class ChildPage {
     }
 
     static Page show(Exchange exchange, Snapshot snapshot) {
-        return new ChildPage(exchange, snapshot.child(exchange.required("name"))).page(snapshot.status());
+        return new ChildPage(exchange, snapshot.child(exchange.required("name"))).page(snapshot);
     }
 
-    private Page page(Status status) {
-        List<Problems.Problem> problems = new Problems(exchange).of(child, status);
+    private Page page(Snapshot snapshot) {
+        Status status = snapshot.status();
+        List<Status.Problem> problems = snapshot.problemsOf(name);
         boolean attached = !child.is(Children.State.DETACHED);
         Children.Child stored = child.child().stored();
         Model model = new Model()
@@ -42,7 +43,7 @@ final class ChildPage {
                 .with("stream", stored.stream())
                 .with("target", child.child().target())
                 .with("delay", stored.delay().isZero() ? "" : stored.delay())
-                .with("badge", Problems.health(child, problems).model())
+                .with("badge", Problems.health(child, snapshot).model())
                 .with("attached", attached)
                 .with(
                         "queueUrl",
@@ -52,9 +53,9 @@ final class ChildPage {
                 .withList(
                         "problems",
                         problems.stream()
-                                .filter(problem -> !Set.of("Parked", "Rebuilding")
-                                        .contains(problem.badge().label()))
-                                .map(problem -> problem.model().with("fix", ""))
+                                .filter(problem ->
+                                        !Set.of("parked_events", "rebuilding").contains(problem.kind()))
+                                .map(Problems::model)
                                 .toList())
                 .with("lag", child.lag())
                 .with("rawLag", Long.toString(child.lag()))

@@ -5,7 +5,6 @@ import dev.fanout.Children;
 import dev.fanout.Inspector;
 import dev.fanout.Status;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -20,9 +19,6 @@ import java.util.function.ToLongFunction;
  * @param runnable whether a running node declares the child
  */
 record ChildSummary(Inspector.Child child, List<Status.Child> partitions, boolean runnable) {
-
-    /** A failure of a child that lags less than this may already have been retried successfully. */
-    private static final Duration FAILING_AFTER = Duration.ofSeconds(3);
 
     /** Removes the suffix of a blue/green rebuild's new generation. */
     static String declaredName(String name) {
@@ -78,20 +74,6 @@ record ChildSummary(Inspector.Child child, List<Status.Child> partitions, boolea
     Optional<Status.Failure> lastFailure() {
         return partitions.stream()
                 .flatMap(partition -> partition.failure().stream())
-                .max(Comparator.comparing(Status.Failure::at));
-    }
-
-    /** Returns the last failure if it happened while events that still wait were already due. */
-    Optional<Status.Failure> currentFailure() {
-        Instant now = Instant.now();
-        return partitions.stream()
-                .filter(partition -> partition.lag().age().compareTo(FAILING_AFTER) > 0)
-                .flatMap(partition ->
-                        partition
-                                .failure()
-                                .filter(failure -> failure.at()
-                                        .isAfter(now.minus(partition.lag().age())))
-                                .stream())
                 .max(Comparator.comparing(Status.Failure::at));
     }
 

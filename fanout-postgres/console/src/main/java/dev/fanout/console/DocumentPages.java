@@ -6,6 +6,7 @@ import dev.fanout.Inspector;
 import dev.fanout.Inspector.DocumentFailure;
 import dev.fanout.Inspector.DocumentRefresh;
 import dev.fanout.Inspector.DocumentStatus;
+import dev.fanout.Status;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -20,7 +21,7 @@ final class DocumentPages {
     private final Exchange exchange;
     private final Snapshot snapshot;
     private final DocumentStatus status;
-    private final List<Problems.Problem> problems = new ArrayList<>();
+    private final List<Status.Problem> problems = new ArrayList<>();
 
     private DocumentPages(Exchange exchange, Snapshot snapshot, DocumentStatus status) {
         this.exchange = exchange;
@@ -50,22 +51,17 @@ final class DocumentPages {
 
     /** Collects the definition's own problems, and those of the children that resolve and refresh its documents. */
     private void findProblems() {
-        Problems finder = new Problems(exchange);
         String name = status.name();
-        snapshot.status().problems().stream()
-                .filter(problem ->
-                        problem.subject().equals(name) && problem.kind().startsWith("document_"))
-                .map(finder::reported)
-                .forEach(found -> problems.add(
-                        new Problems.Problem(found.badge(), found.title(), found.cause(), found.remedy(), "", "")));
-        for (ChildSummary child : snapshot.children()) {
-            if (child.name().equals(name + ".resolver")
-                    || child.name().equals(name + ".refresher")
-                    || child.name().startsWith(name + ".from.")) {
-                problems.addAll(finder.of(child, snapshot.status()));
-            }
-        }
-        problems.sort(Problems.MOST_URGENT_FIRST);
+        snapshot.problems().stream()
+                .filter(problem -> isOwn(problem)
+                        || problem.subject().equals(name + ".resolver")
+                        || problem.subject().equals(name + ".refresher")
+                        || problem.subject().startsWith(name + ".from."))
+                .forEach(problems::add);
+    }
+
+    private boolean isOwn(Status.Problem problem) {
+        return problem.subject().equals(status.name()) && problem.kind().startsWith("document_");
     }
 
     private Badge badge() {
@@ -74,7 +70,7 @@ final class DocumentPages {
         } else if (status.failing() > 0) {
             return Badge.bad("Failing");
         } else if (!problems.isEmpty()) {
-            return problems.get(0).badge();
+            return Problems.badge(problems.get(0));
         } else if (snapshot.children().stream()
                 .anyMatch(child ->
                         child.name().equals(status.name() + ".refresher") && child.is(Children.State.DETACHED))) {
@@ -107,7 +103,10 @@ final class DocumentPages {
         Model model = summary()
                 .withList(
                         "problems",
-                        problems.stream().map(Problems.Problem::model).toList())
+                        problems.stream()
+                                .map(problem ->
+                                        isOwn(problem) ? Problems.model(problem) : Problems.linked(exchange, problem))
+                                .toList())
                 .withList(
                         "refreshes",
                         inspector.documentRefreshes(name, MAX_ROWS).stream()

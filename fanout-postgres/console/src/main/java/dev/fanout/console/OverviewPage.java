@@ -6,12 +6,10 @@ import dev.fanout.Inspector;
 import dev.fanout.Status;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -26,7 +24,6 @@ final class OverviewPage {
 
     private final Exchange exchange;
     private final Snapshot snapshot;
-    private final Map<String, Badge> health = new HashMap<>();
     private final Map<String, Inspector.Stream> unlisted = new LinkedHashMap<>();
     private final List<Model> rows = new ArrayList<>();
 
@@ -40,7 +37,9 @@ final class OverviewPage {
     }
 
     private Page page() {
-        List<Model> problems = findProblems();
+        List<Model> problems = snapshot.problems().stream()
+                .map(problem -> Problems.linked(exchange, problem))
+                .toList();
         int shown = Math.min(problems.size(), PROBLEMS_SHOWN);
         buildTree();
         List<ChildSummary> children = snapshot.children();
@@ -81,22 +80,6 @@ final class OverviewPage {
         return new Page("overview", problems.isEmpty() ? "Overview" : "(" + problems.size() + ") Overview", 2, model);
     }
 
-    private List<Model> findProblems() {
-        Problems finder = new Problems(exchange);
-        List<Problems.Problem> problems = new ArrayList<>(Problems.ofRelay(snapshot));
-        for (ChildSummary child : snapshot.children()) {
-            List<Problems.Problem> found = finder.of(child, snapshot.status());
-            health.put(child.name(), Problems.health(child, found));
-            problems.addAll(found);
-        }
-        snapshot.status().problems().forEach(problem -> problems.add(finder.reported(problem)));
-        return problems.stream()
-                .distinct()
-                .sorted(Problems.MOST_URGENT_FIRST)
-                .map(Problems.Problem::model)
-                .toList();
-    }
-
     /** Lists each stream once: at the top level, or below the first child that publishes to it. */
     private void buildTree() {
         snapshot.topology().streams().forEach(stream -> unlisted.put(stream.name(), stream));
@@ -130,9 +113,7 @@ final class OverviewPage {
                     .with("depth", Math.min(depth + 1, MAX_DEPTH))
                     .with("url", exchange.childUrl(child.name()))
                     .with("kind", child.kind())
-                    .with(
-                            "badge",
-                            Objects.requireNonNull(health.get(child.name())).model())
+                    .with("badge", Problems.health(child, snapshot).model())
                     .with("lag", child.lag())
                     .with("age", child.lag() == 0 ? "–" : child.age())
                     .with("applied", Long.toString(child.sum(Status.Child::applied)))

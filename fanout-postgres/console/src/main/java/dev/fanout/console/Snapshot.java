@@ -11,8 +11,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** The topology and status that every page starts from, joined by child. */
-record Snapshot(Inspector.Topology topology, Status status, List<ChildSummary> children) {
+/** The topology, status and problems that every page starts from, joined by child. */
+record Snapshot(
+        Inspector.Topology topology, Status status, List<ChildSummary> children, List<Status.Problem> problems) {
 
     static Snapshot read(Fanout<?> fanout) {
         Inspector.Topology topology = fanout.inspect().topology();
@@ -29,7 +30,14 @@ record Snapshot(Inspector.Topology topology, Status status, List<ChildSummary> c
                     partitions.getOrDefault(name, List.of()),
                     runnable.contains(ChildSummary.declaredName(name))));
         }
-        return new Snapshot(topology, status, children);
+        return new Snapshot(topology, status, children, fanout.inspect().problems(status));
+    }
+
+    /** Returns the problems of a subject, most urgent first. */
+    List<Status.Problem> problemsOf(String subject) {
+        return problems.stream()
+                .filter(problem -> problem.subject().equals(subject))
+                .toList();
     }
 
     ChildSummary child(String name) {

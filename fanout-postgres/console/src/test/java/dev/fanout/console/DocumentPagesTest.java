@@ -123,7 +123,7 @@ class DocumentPagesTest {
 
         node.close();
         confirmed("scope=all");
-        assertThat(writer.page(PAGE)).contains("No node runs item.refresher");
+        assertThat(writer.page(PAGE)).contains("item.refresher has no node");
         assertThat(confirmed("cancel-refresh")).contains("Cancelled the refresh");
 
         Browser reader = new Browser(Console.builder(tool).build());

@@ -139,12 +139,12 @@ final class MemoryDistances implements Distances, AuditRecords.Provider {
         Optional<RebuildRow> backfilling = database.rebuilds.backfilling(attachment, partition);
         Duration rebuilding =
                 backfilling.map(rebuildRow -> since(rebuildRow.began(), now)).orElse(Duration.ZERO);
-long due =                 (attachment.delay().isZero() ? head : firstNotDue(pending, published, head)) - cursor.position();
-Duration age = pending.stream()
-                        .findFirst()
-                        .map(logRow -> since(logRow.committedAt(), published))
-                        .filter(age -> age.compareTo(rebuilding) > 0)
-                        .orElse(rebuilding);
+        long due = (attachment.delay().isZero() ? head : firstNotDue(pending, published, head)) - cursor.position();
+        Duration age = pending.stream()
+                .findFirst()
+                .map(logRow -> since(logRow.committedAt(), published))
+                .filter(late -> late.compareTo(rebuilding) > 0)
+                .orElse(rebuilding);
         boolean waiting = due > 0 || backfilling.isPresent();
         Instant advancedAt = database.progress.advanced(cursorKey).orElse(Instant.MIN);
         return new Place(
@@ -154,7 +154,8 @@ Duration age = pending.stream()
                 head,
                 cursor,
                 child.needsRebuild(),
-due, age,
+                due,
+                age,
                 database.log
                         .at(at.stream(), partition, cursor.position() - 1)
                         // a new generation starts after records that its predecessor processed
@@ -163,8 +164,14 @@ due, age,
                                 .advanced(cursorKey)
                                 .map(advanced -> since(logRow.committedAt().plus(attachment.delay()), advanced)))
                         .orElse(Duration.ZERO),
-                database.progress.failure(cursorKey).map(failure -> new Status.Failure(failure.at(), failure.cause(),
- waiting && !failure.at().isBefore(now.minus(age)) && !failure.at().isBefore(advancedAt))),
+                database.progress
+                        .failure(cursorKey)
+                        .map(failure -> new Status.Failure(
+                                failure.at(),
+                                failure.cause(),
+                                waiting
+                                        && !failure.at().isBefore(now.minus(age))
+                                        && !failure.at().isBefore(advancedAt))),
                 drill(attachment),
                 ofHistory(attachment, at, backfilling));
     }

@@ -157,8 +157,10 @@ public final class PostgresLagStore
         String cause = row.getString("cause");
         return cause == null
                 ? Optional.empty()
-                : Optional.of(
-                        new Status.Failure(Instant.EPOCH.plus(row.getLong("failed_at"), ChronoUnit.MICROS), cause, row.getBoolean("failing")));
+                : Optional.of(new Status.Failure(
+                        Instant.EPOCH.plus(row.getLong("failed_at"), ChronoUnit.MICROS),
+                        cause,
+                        row.getBoolean("failing")));
     }
 
     private static Optional<Status.Drill> drill(ResultSet row) throws SQLException {

@@ -2,7 +2,6 @@
 package dev.fanout.spring.boot.internal.monitoring;
 
 import dev.fanout.Fanout;
-import dev.fanout.Status;
 import org.springframework.boot.health.contributor.AbstractHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
 
@@ -26,7 +25,7 @@ public final class Boot4HealthIndicator extends AbstractHealthIndicator {
 
     @Override
     protected void doHealthCheck(Health.Builder health) {
-        Status status = fanout.status();
-        (strict && !status.isHealthy() ? health.down() : health.up()).withDetails(new StatusReport(status).summary());
+        StatusReport report = new StatusReport(fanout);
+        (strict && !report.isHealthy() ? health.down() : health.up()).withDetails(report.summary());
     }
 }

@@ -30,6 +30,6 @@ public final class FanoutEndpoint {
     @ReadOperation
     public Map<String, Object> status() {
         return OperationResponseBody.of(
-                new StatusReport(fanout.status()).full(fanout.audits().list()));
+                new StatusReport(fanout).full(fanout.audits().list()));
     }
 }

@@ -2,6 +2,7 @@
 package dev.fanout.spring.boot.internal.monitoring;
 
 import dev.fanout.Audits;
+import dev.fanout.Fanout;
 import dev.fanout.Status;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -15,18 +16,22 @@ import java.util.stream.Collectors;
 final class StatusReport {
 
     private final Status status;
+    private final List<Status.Problem> problems;
 
-    StatusReport(Status status) {
-        this.status = status;
+    StatusReport(Fanout<?> fanout) {
+        this.status = fanout.status();
+        this.problems = fanout.inspect().problems(status);
+    }
+
+    boolean isHealthy() {
+        return status.isHealthy();
     }
 
     /** Returns one entry for the outbox and one per child. */
     Map<String, Object> summary() {
         Map<String, Object> report = new LinkedHashMap<>();
         report.put("healthy", status.isHealthy());
-        report.put(
-                "problems",
-                status.problems().stream().map(StatusReport::problem).toList());
+        report.put("problems", problems.stream().map(StatusReport::problem).toList());
         report.put("listenDown", status.deaf());
         report.put("outbox", lag(status.lanes().stream().map(Status.Lane::lag).toList()));
         Map<String, Object> children = new LinkedHashMap<>();
@@ -90,6 +95,7 @@ final class StatusReport {
         report.put("kind", problem.kind());
         report.put("subject", problem.subject());
         report.put("severity", problem.severity().name());
+        report.put("summary", problem.summary());
         report.put("cause", problem.kind().startsWith("audit_") ? firstLine(problem.cause()) : problem.cause());
         report.put("remedy", problem.remedy());
         return report;

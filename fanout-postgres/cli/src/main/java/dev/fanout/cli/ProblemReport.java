@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.cli;
+
+import dev.fanout.Status;
+import dev.fanout.Status.Problem;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+
+/** Prints problems, each with the command to run next. */
+final class ProblemReport {
+
+    private final Session session;
+    private final Status status;
+    private final List<Problem> problems;
+
+    ProblemReport(Session session, Status status, List<Problem> problems) {
+        this.session = session;
+        this.status = status;
+        this.problems = problems;
+    }
+
+    Exit exit() {
+        return problems.isEmpty() ? Exit.OK : severity(problems.get(0));
+    }
+
+    private static Exit severity(Problem problem) {
+        return problem.severity() == Status.Severity.ERROR ? Exit.CRITICAL : Exit.WARNING;
+    }
+
+    /** A monitoring system shows only the first line, so that line includes its cause. */
+    List<String> lines() {
+        List<String> lines = new ArrayList<>();
+        for (Problem problem : problems) {
+            String cause = problem.cause().lines().findFirst().orElse("");
+            lines.add(severity(problem) + ": " + problem.summary()
+                    + (lines.isEmpty() ? ": " + Text.shorten(cause, 200) : ""));
+            lines.add("  cause: " + Text.shorten(cause, 400));
+            lines.add("  next:  " + next(problem));
+        }
+        return lines;
+    }
+
+    List<Map<String, Object>> json() {
+        return problems.stream()
+                .map(problem -> Json.object(
+                        "severity", severity(problem),
+                        "kind", releasedKind(problem),
+                        "diagnosis", problem.kind(),
+                        "subject", problem.subject(),
+                        "summary", problem.summary(),
+                        "cause", problem.cause(),
+                        "remedy", problem.remedy(),
+                        "next", next(problem)))
+                .toList();
+    }
+
+    /** Returns a command with this session's schema where one command is the next step, and otherwise the remedy. */
+    private String next(Problem problem) {
+        String subject = problem.subject();
+        return switch (problem.kind()) {
+            case "relay_stuck", "relay_late" ->
+                problems.stream().anyMatch(other -> other.kind().equals("no_nodes"))
+                        ? "start the application"
+                        : session.command("doctor");
+            case "stuck" -> session.command("doctor");
+            case "late" -> session.command("watch");
+            case "paused" -> session.command("resume", subject);
+            case "unowned" -> "start a node that declares it; if it is obsolete: " + session.command("detach", subject);
+            case "store_down" -> "fix the cause; delivery resumes by itself: " + session.command("watch");
+            case "parked_events" ->
+                session.command(problem.remedy().contains("queue depths") ? "queue depths" : "parked list", subject);
+            case "dead_queue_items" -> session.command("queue depths", subject);
+            case "rebuilding" -> session.command("rebuild --follow", subject);
+            case "needs_rebuild", "lost_records" -> session.command("rebuild", subject);
+            case "document_failed", "document_deletions", "document_refresh", "document_backlog" ->
+                session.command("documents show", subject);
+            case "audit_findings" -> session.command("audit show", subject);
+            default -> inSchema(problem.remedy());
+        };
+    }
+
+    /** Adds this session's schema to the commands that a remedy quotes. */
+    private String inSchema(String remedy) {
+        if (session.schema().equals(RootCommand.DEFAULT_SCHEMA)) {
+            return remedy;
+        }
+        String option = " --schema=" + Text.shellWord(session.schema());
+        return remedy.replaceAll("(`fanout [^`]+)`", "$1" + Matcher.quoteReplacement(option) + "`");
+    }
+
+    /** Scripts match the field {@code kind}, which names a lag by its state and not by its cause. */
+    private String releasedKind(Problem problem) {
+        return switch (problem.kind()) {
+            case "parked_events" -> "parked";
+            case "lost_records" -> "needs_rebuild";
+            case "relay_stuck" -> "stuck";
+            case "relay_late" -> "late";
+            case "unowned", "store_down", "rebuild_failing" ->
+                switch (worstState(problem.subject())) {
+                    case STUCK -> "stuck";
+                    case BURST -> "late";
+                    case OK -> problem.kind();
+                };
+            default -> problem.kind();
+        };
+    }
+
+    private Status.State worstState(String child) {
+        return status.allChildren().stream()
+                .filter(partition -> partition.child().equals(child))
+                .map(partition -> partition.lag().state())
+                .max(Comparator.naturalOrder())
+                .orElse(Status.State.OK);
+    }
+}
