@@ -165,8 +165,12 @@ final class EngineMeters {
 
     private ChildMeters registerChild(String name) {
         MeterGroup child = group.with("child", name);
-        child.gauge("fanout.store.down", "1 if the child's deliveries keep failing", () -> diagnosed("store_down", name));
-        child.gauge("fanout.rebuild.failing", "1 if the child's rebuild is failing", () -> diagnosed("rebuild_failing", name));
+        child.gauge(
+                "fanout.store.down", "1 if the child's deliveries keep failing", () -> diagnosed("store_down", name));
+        child.gauge(
+                "fanout.rebuild.failing",
+                "1 if the child's rebuild is failing",
+                () -> diagnosed("rebuild_failing", name));
         child.gauge(
                 "fanout.retention.near",
                 "1 if retention is about to remove events that the child has not read",
@@ -179,7 +183,8 @@ final class EngineMeters {
     }
 
     private double diagnosed(String kind, String child) {
-        return diagnosed(problem -> problem.kind().equals(kind) && problem.subject().equals(child));
+        return diagnosed(
+                problem -> problem.kind().equals(kind) && problem.subject().equals(child));
     }
 
     private double diagnosed(Predicate<Status.Problem> wanted) {

@@ -47,18 +47,24 @@ class AlertRulesTest {
     @Test
     void every_rule_names_a_command_from_the_manual() throws Exception {
         String rules = Files.readString(MONITORING.resolve("alerts.yml"));
-        String table = String.join(" ", find("(?m)^\\| (`[^|]*)", Files.readString(MONITORING.resolveSibling("cli.md"))));
+        String table =
+                String.join(" ", find("(?m)^\\| (`[^|]*)", Files.readString(MONITORING.resolveSibling("cli.md"))));
         List<String> commands = find("`([a-z][a-z -]*[a-z])[ `]", table);
 
         assertThat(find("description: (.*)", rules))
                 .hasSameSizeAs(find("- alert: (\\w+)", rules))
                 .allSatisfy(description -> assertThat(find("\\bfanout ([a-z][a-z -]*)", description))
                         .isNotEmpty()
-                        .allMatch(named -> commands.stream().anyMatch(command -> (named + " ").startsWith(command + " "))));
+                        .allMatch(named ->
+                                commands.stream().anyMatch(command -> (named + " ").startsWith(command + " "))));
     }
 
     private static List<String> find(String regex, String text) {
-        return Pattern.compile(regex).matcher(text).results().map(match -> match.group(1)).toList();
+        return Pattern.compile(regex)
+                .matcher(text)
+                .results()
+                .map(match -> match.group(1))
+                .toList();
     }
 
     /** Returns the output of a command that must succeed. */

@@ -71,8 +71,8 @@ class AuditMetersTest {
 
     private void refresh(State state, Optional<Pass> last) {
         Duration age = Duration.ofSeconds(90);
-        stored = List.of(
-                new Summary("search", false, state, 1, 2, 3, 4, 0, last, age, Optional.empty(), Optional.empty(), true));
+        stored = List.of(new Summary(
+                "search", false, state, 1, 2, 3, 4, 0, last, age, Optional.empty(), Optional.empty(), true));
         meters.refresh();
     }
 

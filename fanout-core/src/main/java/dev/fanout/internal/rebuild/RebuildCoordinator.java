@@ -241,10 +241,7 @@ public final class RebuildCoordinator implements Worker {
         } catch (Throwable failure) {
             // A drill's cause holds its findings, and must not be overwritten.
             if (rebuild.form() != Rebuild.Form.DRILL) {
-                history.blame(
-                        lease,
-                        rebuild,
-                        "copy " + rebuild.generation() + DROP_FAILED + FailureText.full(failure));
+                history.blame(lease, rebuild, "copy " + rebuild.generation() + DROP_FAILED + FailureText.full(failure));
             }
             throw failure;
         }

@@ -46,8 +46,19 @@ final class ConnectionSettings {
 
     /** Parameters of libpq and of hosting providers' URLs that affect neither the target nor the security of a connection. */
     private static final Set<String> IGNORED = Set.of(
-            "client_encoding", "fallback_application_name", "keepalives_idle", "keepalives_interval", "keepalives_count",
-            "tcp_user_timeout", "sslcompression", "sslsni", "load_balance_hosts", "pgbouncer", "connection_limit", "pool_timeout", "supa");
+            "client_encoding",
+            "fallback_application_name",
+            "keepalives_idle",
+            "keepalives_interval",
+            "keepalives_count",
+            "tcp_user_timeout",
+            "sslcompression",
+            "sslsni",
+            "load_balance_hosts",
+            "pgbouncer",
+            "connection_limit",
+            "pool_timeout",
+            "supa");
 
     /** Seconds for a login. A busy machine needs many for the JVM's first TLS handshake and password hash. */
     private static final int LOGIN_SECONDS = 60;
@@ -184,7 +195,8 @@ final class ConnectionSettings {
         if (settings.remove("sslrootcert", "system")) {
             putIfAbsent("sslmode", "verify-full");
             if (!"verify-full".equals(settings.get("sslmode"))) {
-                throw CommandFailure.usage("sslrootcert=system needs sslmode=verify-full", "Set that sslmode, or none.");
+                throw CommandFailure.usage(
+                        "sslrootcert=system needs sslmode=verify-full", "Set that sslmode, or none.");
             }
             putIfAbsent("sslfactory", "org.postgresql.ssl.DefaultJavaSSLFactory");
         }
@@ -271,9 +283,7 @@ final class ConnectionSettings {
                 }
             }
         } catch (IllegalArgumentException | SQLException quotesTheUrl) {
-            throw CommandFailure.usage(
-                    "the driver rejects the connection settings",
-                    ENCODE);
+            throw CommandFailure.usage("the driver rejects the connection settings", ENCODE);
         }
         return source;
     }

@@ -289,7 +289,8 @@ final class ParkedCommands {
             selection.validate();
             ParkedSelection.ReviewedDiscard discard = selection.review(session);
             confirmation.require(
-                    session, "discard " + discard.description() + ", which " + selection.child + " then never receives");
+                    session,
+                    "discard " + discard.description() + ", which " + selection.child + " then never receives");
             long entities = discard.request()
                     .get()
                     .orElseThrow(() -> new CommandFailure(

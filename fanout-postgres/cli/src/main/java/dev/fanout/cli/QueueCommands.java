@@ -21,7 +21,13 @@ import picocli.CommandLine.Parameters;
         name = "queue",
         description = "Show queue depths, list, requeue or discard dead items, and remove instances.",
         synopsisSubcommandLabel = "COMMAND",
-        subcommands = {QueueCommands.Depths.class, QueueCommands.Dead.class, QueueCommands.Requeue.class, QueueCommands.Discard.class, QueueCommands.Remove.class})
+        subcommands = {
+            QueueCommands.Depths.class,
+            QueueCommands.Dead.class,
+            QueueCommands.Requeue.class,
+            QueueCommands.Discard.class,
+            QueueCommands.Remove.class
+        })
 final class QueueCommands {
 
     /** The arguments that name one instance. */
@@ -284,8 +290,16 @@ final class QueueCommands {
             session.output()
                     .result(
                             Json.object(
-                                    "queue", named.queue, "tenant", tenant, "instance", named.instance,
-                                    "items", items, "remaining", remaining),
+                                    "queue",
+                                    named.queue,
+                                    "tenant",
+                                    tenant,
+                                    "instance",
+                                    named.instance,
+                                    "items",
+                                    items,
+                                    "remaining",
+                                    remaining),
                             "Discarded " + Text.count(items, "item", "items") + ". Still dead: " + remaining + ".");
             return Exit.OK;
         }
@@ -313,7 +327,14 @@ final class QueueCommands {
             session.output()
                     .result(
                             Json.object(
-                                    "queue", named.queue, "tenant", tenant, "instance", named.instance, "removed", removed),
+                                    "queue",
+                                    named.queue,
+                                    "tenant",
+                                    tenant,
+                                    "instance",
+                                    named.instance,
+                                    "removed",
+                                    removed),
                             removed
                                     ? "Removed the instance. An application that declares it will register it again."
                                     : "The instance was already removed.");

@@ -81,7 +81,16 @@ class ConnectionSettingsTest {
                 directory.resolve("services"),
                 "[other]\ndbname=wrong\n[shop]\n# note\nhost=127.0.0.1\ndbname=shop\nsslmode=require\n[bad]\nsslcrl=x\n");
         Map<String, String> environment = Map.of(
-                "PGSERVICEFILE", file.toString(), "PGSERVICE", "shop", "PGDATABASE", "wrong", "PGPORT", "7", "PGSSLMODE", "disable");
+                "PGSERVICEFILE",
+                file.toString(),
+                "PGSERVICE",
+                "shop",
+                "PGDATABASE",
+                "wrong",
+                "PGPORT",
+                "7",
+                "PGSSLMODE",
+                "disable");
 
         assertThat(ConnectionSettings.resolve(null, environment).getUrl())
                 .startsWith("jdbc:postgresql://127.0.0.1:7/shop?")
@@ -96,7 +105,8 @@ class ConnectionSettingsTest {
 
     @Test
     void a_hosting_providers_url_verifies_against_the_system_authorities() {
-        String url = "postgres://u:p@h.invalid/d?sslrootcert=system&channel_binding=require&pgbouncer=true&keepalives=1";
+        String url =
+                "postgres://u:p@h.invalid/d?sslrootcert=system&channel_binding=require&pgbouncer=true&keepalives=1";
         PGSimpleDataSource source = ConnectionSettings.resolve(url, Map.of());
 
         assertThat(source.getSslMode()).isEqualTo("verify-full");

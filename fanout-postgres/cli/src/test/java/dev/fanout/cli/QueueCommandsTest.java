@@ -35,7 +35,9 @@ class QueueCommandsTest {
             assertThat(discard.err()).contains("delete 1 dead item of instance 'billing'");
             assertThat(discard.out()).contains("Discarded 1 item. Still dead: 1.");
 
-            assertThat(Run.of(environment, "queue", "remove", "hooks", "billing").exits(5).err())
+            assertThat(Run.of(environment, "queue", "remove", "hooks", "billing")
+                            .exits(5)
+                            .err())
                     .contains("0 waiting and 1 dead");
             Run.of(environment, "queue", "remove", "hooks", "billing", "--yes").exits(0);
             assertThat(queue.instances(10)).isEmpty();

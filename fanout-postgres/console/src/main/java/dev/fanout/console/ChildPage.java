@@ -135,7 +135,9 @@ final class ChildPage {
                 .with("paged", !from.isEmpty() || page.next().isPresent())
                 .with(
                         "requeueAll",
-                        withId("requeue-all", exchange.bulkButton("Requeue all", "requeue", "child", name, "scope", "all")))
+                        withId(
+                                "requeue-all",
+                                exchange.bulkButton("Requeue all", "requeue", "child", name, "scope", "all")))
                 .with(
                         "discardAll",
                         withId(

@@ -76,13 +76,20 @@ final class ParkedActions {
                 + " Nothing that is parked from now on is discarded.";
         String url = exchange.url(
                 "/actions/" + name,
-                "child", child,
-                "scope", exchange.optional("scope"),
-                "cause", exchange.optional("cause"),
-                "tenant", exchange.optional("tenant"),
-                "type", exchange.optional("type"),
-                "id", exchange.optional("id"),
-                "review", review.token());
+                "child",
+                child,
+                "scope",
+                exchange.optional("scope"),
+                "cause",
+                exchange.optional("cause"),
+                "tenant",
+                exchange.optional("tenant"),
+                "type",
+                exchange.optional("type"),
+                "id",
+                exchange.optional("id"),
+                "review",
+                review.token());
         Model model = new Model()
                 .with("warning", warning)
                 .with("label", "Discard")

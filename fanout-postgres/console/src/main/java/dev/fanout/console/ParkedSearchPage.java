@@ -38,7 +38,8 @@ final class ParkedSearchPage {
                 .sorted(Comparator.naturalOrder())
                 .toList();
         List<Model> rows = new ArrayList<>();
-        String nextUrl = search(child.isEmpty() ? names : List.of(snapshot.child(child).name()), rows);
+        String nextUrl =
+                search(child.isEmpty() ? names : List.of(snapshot.child(child).name()), rows);
         String firstUrl = exchange.optional("at").isEmpty() ? "" : url("", "");
         Model model = new Model()
                 .with("tenant", tenant)

@@ -200,8 +200,13 @@ class ParkedPagesTest {
             park(EntityRef.of("found-b", "B" + i), "Searched: other");
         }
 
-        for (String query : List.of("id=" + encode("%"), "id=_", "tenant=acme", "cause=" + encode("price IS 'n"),
-                "cause=" + encode("\\"), "id=" + encode("<B>"))) {
+        for (String query : List.of(
+                "id=" + encode("%"),
+                "id=_",
+                "tenant=acme",
+                "cause=" + encode("price IS 'n"),
+                "cause=" + encode("\\"),
+                "id=" + encode("<B>"))) {
             String html = browser.page("/parked?" + query);
             assertThat(ids(html)).as(query).containsExactly("100%_&lt;b&gt;");
             assertThat(html).doesNotContainIgnoringCase("<b>");

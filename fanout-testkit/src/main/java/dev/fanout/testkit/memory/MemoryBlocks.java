@@ -17,7 +17,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Implements {@link Blocks} in memory. */
-record MemoryBlocks(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) implements Blocks, BoundedUnparking {
+record MemoryBlocks(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig)
+        implements Blocks, BoundedUnparking {
 
     @Override
     public List<Block> of(String queue, int partition) {
@@ -86,8 +87,7 @@ record MemoryBlocks(MemoryDatabase database, NodeConnection nodeConnection, Stor
                     .filter(row -> entity.isEmpty()
                             || entity.equals(database.entities.name(row.block().entityNo())))
                     .toList();
-            selected.forEach(row ->
-                    database.queues.unparked(row.block().instance(), table().unpark(row, discards)));
+            selected.forEach(row -> database.queues.unparked(row.block().instance(), table().unpark(row, discards)));
             return (long) selected.size();
         });
     }
