@@ -205,7 +205,7 @@ final class DepthMonitor {
                     line.tenant(),
                     line.id(),
                     FailureText.firstLine(first.cause()));
-            listener.itemDead(queue, line.tenant(), line.id(), FailureText.firstLine(first.cause()));
+            listener.itemDead(queue, line.tenant(), line.id(), FailureText.withoutChain(first.cause()));
         }
     }
 

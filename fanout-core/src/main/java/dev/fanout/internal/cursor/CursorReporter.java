@@ -8,7 +8,6 @@ import dev.fanout.internal.await.WaiterRegistry;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.RetryTracker.Poison;
 import dev.fanout.internal.lag.PartitionFailureBuffer;
-import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.HangListener;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Cursors.Advance;
@@ -118,7 +117,7 @@ public final class CursorReporter implements HangListener {
                             ? ""
                             : " entity=" + record.event().entity() + " version="
                                     + record.event().version(),
-                    FailureText.firstLine(description),
+                    DeliveryResult.summarize(failedOutcome),
                     cause);
         }
         if (failedOutcome instanceof Outcome.Unknown unknown) {
@@ -206,9 +205,9 @@ public final class CursorReporter implements HangListener {
                     record.event().entity(),
                     record.event().version(),
                     one.attempts(),
-                    FailureText.firstLine(description));
+                    DeliveryResult.summarize(one.failure()));
             failed.add(new Failed(attachment, partition, description));
-            listener.parked(child, partition, record.event(), FailureText.firstLine(description));
+            listener.parked(child, partition, record.event(), DeliveryResult.summarize(one.failure()));
             waiterRegistry.parked(child, record.event().entity());
         }
     }

@@ -90,6 +90,13 @@ public record DeliveryResult(List<Outcome> outcomes, boolean failedAsWhole) {
                 : failedOutcome.toString();
     }
 
+    /** Describes a failure without the cause chain and frames. A reason that the application gave stays whole. */
+    public static String summarize(Outcome failedOutcome) {
+        return failedOutcome instanceof Outcome.Failed failed
+                ? FailureText.summary(failed.cause())
+                : describe(failedOutcome);
+    }
+
     private static List<Outcome> with(List<Outcome> prefix, Outcome last) {
         List<Outcome> all = new ArrayList<>(prefix);
         all.add(last);

@@ -44,7 +44,7 @@ final class InstanceProblemReporter {
                         queue,
                         partition,
                         instance,
-                        FailureText.firstLine(behind.cause()));
+                        FailureText.firstLine(String.valueOf(behind.cause())));
             }
         }
     }

@@ -112,6 +112,11 @@ public final class FailureText {
         return text.lines().findFirst().orElse("");
     }
 
+    /** Returns the summary of a stored text that has a cause chain or frames, and any other text whole. */
+    public static String withoutChain(String text) {
+        return text.contains("\n  at ") || text.contains("\nCaused by: ") ? firstLine(text) : text;
+    }
+
     private static List<Link> links(Throwable failure) {
         List<Link> links = new ArrayList<>();
         boolean classOnly = false;
