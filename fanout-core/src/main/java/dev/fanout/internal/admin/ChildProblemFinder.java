@@ -5,7 +5,7 @@ import static dev.fanout.internal.admin.ProblemFinder.severity;
 import static dev.fanout.internal.admin.ProblemText.backlog;
 import static dev.fanout.internal.admin.ProblemText.count;
 import static dev.fanout.internal.admin.ProblemText.duration;
-import static dev.fanout.internal.admin.ProblemText.firstLine;
+import static dev.fanout.internal.runtime.FailureText.firstLine;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.ParkedEntity;

@@ -221,6 +221,6 @@ public final class DefaultInspector implements Inspector {
 
     @Override
     public List<Status.Problem> problems(Status status) {
-        return new ProblemFinder(engine, Objects.requireNonNull(status, "status")).find();
+        return new ProblemFinder(engine, Objects.requireNonNull(status, "status")).find(queues());
     }
 }

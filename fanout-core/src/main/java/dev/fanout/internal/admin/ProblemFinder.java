@@ -4,6 +4,7 @@ package dev.fanout.internal.admin;
 import static dev.fanout.internal.admin.ProblemText.backlog;
 import static dev.fanout.internal.admin.ProblemText.duration;
 
+import dev.fanout.Queue;
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
@@ -70,10 +71,11 @@ final class ProblemFinder {
         live.removeAll(silent);
     }
 
-    List<Problem> find() {
+    List<Problem> find(List<Queue.Statistics> queues) {
         checkNodes();
         status.lanes().forEach(this::checkLane);
         checkChildren();
+        queues.forEach(queue -> problems.addAll(QueueProblems.find(queue)));
         if (status.deaf()) {
             problems.add(new Problem(
                     "listen_down",

@@ -5,7 +5,7 @@ import dev.fanout.Status;
 import java.time.Duration;
 import java.util.Locale;
 
-/** Formats the numbers and failures in a problem's text. */
+/** Formats the numbers in a problem's text. */
 final class ProblemText {
 
     private ProblemText() {}
@@ -32,10 +32,5 @@ final class ProblemText {
             return duration.toMinutes() + "m" + duration.toSecondsPart() + "s";
         }
         return duration.toSeconds() > 0 || duration.isZero() ? duration.toSeconds() + "s" : duration.toMillis() + "ms";
-    }
-
-    /** Returns the line that names a failure's root cause. The following lines can quote payload values. */
-    static String firstLine(String failure) {
-        return failure.lines().findFirst().orElse("");
     }
 }

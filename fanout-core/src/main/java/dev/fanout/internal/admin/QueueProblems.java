@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import static dev.fanout.internal.admin.ProblemText.count;
+import static dev.fanout.internal.admin.ProblemText.duration;
+
+import dev.fanout.EntityRef;
+import dev.fanout.Queue;
+import dev.fanout.Status.Problem;
+import dev.fanout.Status.Severity;
+import dev.fanout.internal.runtime.FailureText;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+/** Finds dead and unconsumed queue items. The queue's cursor has passed them, so they cause no lag. */
+final class QueueProblems {
+
+    /** The same threshold as in the alert {@code FanoutQueueUnconsumed}. */
+    private static final Duration UNCONSUMED_AFTER = Duration.ofMinutes(5);
+
+    private QueueProblems() {}
+
+    static List<Problem> find(Queue.Statistics queue) {
+        String name = queue.queue();
+        List<Problem> problems = new ArrayList<>();
+        Queue.Depth unclaimed = queue.longestUnclaimed();
+        if (unclaimed != null && queue.unclaimed().compareTo(UNCONSUMED_AFTER) > 0) {
+            problems.add(new Problem(
+                    "unconsumed_queue",
+                    name,
+                    Severity.WARNING,
+                    name + " has an instance without a consumer",
+                    "no consumer has claimed an item of " + describe(unclaimed) + " for " + duration(queue.unclaimed())
+                            + "; it holds " + count(unclaimed.items(), "item"),
+                    "Run `fanout queue depths " + name + "`. Start the consumer, or remove the instance."
+                            + " A full instance loses the events that retention removes meanwhile."));
+        }
+        Queue.Depth lastDead = queue.lastDead();
+        if (lastDead != null) {
+            problems.add(new Problem(
+                    "dead_queue_items",
+                    name,
+                    Severity.WARNING,
+                    name + " has " + (queue.truncated() ? "at least " : "") + count(queue.dead(), "dead item"),
+                    FailureText.firstLine(Objects.requireNonNullElse(queue.cause(), "unknown")) + " (last in "
+                            + describe(lastDead) + ")",
+                    "Run `fanout queue depths " + name + "`. Fix the cause and requeue, or discard."));
+        }
+        return problems;
+    }
+
+    private static String describe(Queue.Depth instance) {
+        return "instance " + instance.instance()
+                + (instance.tenant().equals(EntityRef.DEFAULT_TENANT) ? "" : " of tenant " + instance.tenant());
+    }
+}
