@@ -195,7 +195,8 @@ final class QueuePages {
                 .with("entity", exchange.entityLink(event.entity()))
                 .with("eventType", event.type())
                 .with("version", event.version())
-                .with("cause", dead.cause())
+                .with("cause", dead.cause().lines().findFirst().orElse(""))
+                .with("chain", dead.cause().contains("\n") ? dead.cause() : "")
                 .with("at", Formats.time(dead.diedAt()))
                 .with("payload", exchange.payload(event));
     }
@@ -204,7 +205,8 @@ final class QueuePages {
         return new Model()
                 .with("key", parked.entity().toString())
                 .with("entity", exchange.entityLink(parked.entity()))
-                .with("cause", parked.cause())
+                .with("cause", parked.cause().lines().findFirst().orElse(""))
+                .with("chain", parked.cause().contains("\n") ? parked.cause() : "")
                 .with("at", Formats.time(parked.parkedAt()));
     }
 }
