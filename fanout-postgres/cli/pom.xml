@@ -56,6 +56,17 @@
     </dependency>
     <dependency>
       <groupId>dev.fanout</groupId>
+      <artifactId>fanout-micrometer</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-registry-prometheus</artifactId>
+      <version>${micrometer.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.fanout</groupId>
       <artifactId>fanout-testkit</artifactId>
       <scope>test</scope>
     </dependency>

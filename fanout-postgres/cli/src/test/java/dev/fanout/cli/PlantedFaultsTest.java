@@ -1,0 +1,295 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.cli;
+
+import static dev.fanout.cli.Application.eventually;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.fanout.Append;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.Fanout;
+import dev.fanout.FanoutBuilder;
+import dev.fanout.InstanceSpec;
+import dev.fanout.Outcome;
+import dev.fanout.Projection;
+import dev.fanout.Queue;
+import dev.fanout.Settings;
+import dev.fanout.Status;
+import dev.fanout.console.Console;
+import dev.fanout.micrometer.FanoutMetrics;
+import dev.fanout.postgres.PostgresStore;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TcpProxy;
+import dev.fanout.testkit.TestDatabase;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.UncheckedIOException;
+import java.net.ConnectException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.Map;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.postgresql.ds.PGSimpleDataSource;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Plants a fault in a running application. A shipped alert must keep firing on the real meters, and the first line of
+ * {@code fanout status} and the first problem in the console must name the same cause.
+ */
+@FanoutTest
+@Tag("long")
+class PlantedFaultsTest {
+
+    @TempDir
+    Path directory;
+
+    private final Search search = new Search();
+    private final FanoutMetrics metrics = new FanoutMetrics(Duration.ofMillis(100), Tags.empty());
+    private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    private TestDatabase database;
+    private Fanout<Connection> node;
+
+    /** Serves the meters and the console. It is not a node, so it outlives them all. */
+    private Fanout<Connection> observer;
+
+    private Console console;
+
+    private static final class Search implements Projection {
+        volatile boolean down;
+
+        @Override
+        public Outcome apply(Event event) {
+            if (down) {
+                throw new UncheckedIOException("indexing failed", new ConnectException("search refuses connections"));
+            }
+            if (event.entity().id().equals("poison") && !event.erased()) {
+                throw new RuntimeException(
+                        "indexing failed", new IllegalArgumentException("mapping rejects field price"));
+            }
+            return Outcome.applied();
+        }
+
+        @Override
+        public void reset() {
+            throw new RuntimeException("reset failed", new IllegalStateException("the index is read-only"));
+        }
+    }
+
+    @BeforeEach
+    void start(TestDatabase testDatabase) throws Exception {
+        AlertRules.assumeInstalled();
+        database = testDatabase;
+        database.reset();
+        node = builder(database.pool(6), "node-a")
+                .child("search", c -> c.of("assets").projection(search))
+                .child("hooks", c -> c.of("assets").queue())
+                .build();
+        node.start();
+        observer = Fanout.builder(
+                        PostgresStore.builder(database.pool(3)).administrative().build())
+                .build();
+        metrics.bind(observer, registry);
+        console = Console.builder(observer).build();
+        append("first");
+        eventually(() -> node.status().isDrained());
+    }
+
+    @AfterEach
+    void stop() {
+        metrics.close();
+        if (observer != null) {
+            observer.close();
+        }
+        if (node != null) {
+            node.close();
+        }
+    }
+
+    @Test
+    void no_fault() throws Exception {
+        eventually(() -> registry.scrape().contains("fanout_status_up 1.0"));
+
+        assertThat(Run.of(Run.environment(database), "status").exits(0).out()).startsWith("OK: ");
+        assertThat(overview()).contains("All clear.");
+        AlertRules.assertNoneFires(registry.scrape(), directory);
+    }
+
+    @Test
+    void poison_event() throws Exception {
+        append("poison");
+        // Other entities succeed, which distinguishes a poison event from an outage.
+        eventually(() -> {
+            append("good");
+            return !node.children().parked("search").isEmpty();
+        });
+
+        assertShown("parked_events", "mapping rejects field price", "fanout_parked_events", "FanoutEventsParked");
+
+        Map<String, String> environment = Run.environment(database);
+        assertThat(Run.of(environment, "parked", "show", "search", "asset", "poison")
+                        .out())
+                .contains("Caused by: java.lang.IllegalArgumentException", "PlantedFaultsTest$Search.apply");
+        Run.of(environment, "erase", "asset", "poison", "--yes").exits(0);
+        eventually(() -> !Run.of(environment, "status", "--json").out().contains("mapping rejects"));
+    }
+
+    @Test
+    void store_down() throws Exception {
+        search.down = true;
+        append("a");
+
+        // The cause is shown while the lag is still within its limit.
+        eventually(() -> observer.inspect().problems(observer.status()).stream()
+                .anyMatch(problem -> problem.cause().contains("search refuses connections")));
+        assertThat(observer.status().allChildren())
+                .noneMatch(child -> child.lag().state() == Status.State.BURST);
+        assertShown("store_down", "search refuses connections", "fanout_store_down", "FanoutStoreDown");
+    }
+
+    @Test
+    void dead_node() throws Exception {
+        try (TcpProxy network = TcpProxy.inFrontOf(database.jdbcUrl())) {
+            PGSimpleDataSource remote = new PGSimpleDataSource();
+            remote.setUrl(network.jdbcUrl());
+            remote.setUser(database.user());
+            remote.setPassword(database.password());
+            try (Fanout<Connection> other = builder(remote, "node-b")
+                    .child("mail", c -> c.of("assets").projection(event -> Outcome.applied()))
+                    .build()) {
+                other.start();
+                network.refuse();
+                network.cut();
+                append("a");
+                eventually(() -> observer.inspect().nodes().size() == 1);
+
+                assertShown("unowned", "no running node declares this child", "fanout_stuck", "FanoutLagNotDraining");
+                network.resume();
+            }
+        }
+    }
+
+    @Test
+    void all_nodes_gone() throws Exception {
+        node.close();
+
+        assertShown("no_nodes", "every node has stopped", "fanout_no_nodes", "FanoutNoNodes");
+    }
+
+    @Test
+    void dead_queue_items() throws Exception {
+        Queue queue = node.queue("hooks");
+        queue.register(InstanceSpec.of("billing").fromBeginning());
+        eventually(() -> {
+            queue.fail(queue.claim(1, Duration.ofMinutes(1)), "HTTP 410");
+            return !queue.dead("billing", 1).isEmpty();
+        });
+
+        assertShown("dead_queue_items", "HTTP 410", "fanout_queue_dead_items", "FanoutQueueDeadItems");
+
+        queue.discard(queue.dead("billing", 1));
+        Run.of(Run.environment(database), "status").exits(0);
+    }
+
+    @Test
+    void unconsumed_queue() throws Exception {
+        Queue queue = node.queue("hooks");
+        queue.register(InstanceSpec.of("billing").fromBeginning());
+        eventually(() -> database.number("select count(*) from fanout.queue_item") == 1);
+        Run.of(Run.environment(database), "status").exits(0);
+
+        database.execute("update fanout.queue_item set enqueued_at = enqueued_at - interval '10 minutes'");
+        eventually(() -> registry.get("fanout.queue.unclaimed").timeGauge().value() >= 600);
+
+        assertShown(
+                "unconsumed_queue",
+                "no consumer has claimed an item of instance billing",
+                "fanout_queue_items",
+                "FanoutQueueUnconsumed");
+
+        assertThat(queue.claim(1, Duration.ofMinutes(1))).hasSize(1);
+        Run.of(Run.environment(database), "status").exits(0);
+    }
+
+    @Test
+    void failing_rebuild() throws Exception {
+        node.rebuilds().start("search");
+
+        assertShown("rebuild_failing", "the index is read-only", "fanout_rebuild_failing", "FanoutRebuildFailing");
+        assertThat(Run.of(Run.environment(database), "doctor").exits(2).out()).contains("the index is read-only");
+    }
+
+    @Test
+    void retention_near() throws Exception {
+        node.children().pause("search");
+        eventually(() -> node.inspect().nodes().stream()
+                .noneMatch(running -> running.leases().contains("child/search/0")));
+        append("a");
+        eventually(() -> database.number("select count(*) from fanout.log") == 2);
+        database.execute("update fanout.log set committed_at = committed_at - interval '9 days'");
+
+        assertShown("retention_near", "keeps events for 10d", "fanout_retention_near", "FanoutRetentionNear");
+    }
+
+    /** Waits until the gauge is 1, and then asserts what the command line, the console and the rules show. */
+    private void assertShown(String kind, String cause, String gauge, String alert) throws Exception {
+        String scrape = await().pollInterval(Duration.ofMillis(25))
+                .atMost(Duration.ofSeconds(60))
+                .until(
+                        registry::scrape,
+                        text -> text.lines().anyMatch(line -> line.matches(gauge + "(\\{.*})? 1\\.0")));
+        await().pollInterval(Duration.ofMillis(100))
+                .atMost(Duration.ofSeconds(60))
+                .untilAsserted(() -> {
+                    Run status = Run.of(Run.environment(database), "status");
+                    assertThat(status.exit()).as(status.out()).isIn(1, 2);
+                    assertThat(status.out().lines().findFirst().orElseThrow()).contains(cause);
+
+                    JsonNode first = Run.of(Run.environment(database), "status", "--json")
+                            .json()
+                            .at("/problems/0");
+                    assertThat(first.path("diagnosis").asString()).isEqualTo(kind);
+
+                    String page = overview();
+                    assertThat(page).contains("<li class=\"problem");
+                    int top = page.indexOf("<li class=\"problem");
+                    assertThat(page.substring(top, page.indexOf("</li>", top)))
+                            .contains(
+                                    "data-key=\"" + kind + " "
+                                            + first.path("subject").asString() + "\"",
+                                    cause);
+                });
+        AlertRules.assertKeepsFiring(scrape, alert, directory);
+    }
+
+    private String overview() {
+        Console.Request request = new Console.Request("GET", "", "/", Map.of(), Map.of(), false, null, null);
+        return new String(console.handle(request).body(), UTF_8);
+    }
+
+    private void append(String id) throws Exception {
+        node.inTransaction(
+                tx -> node.append(tx, Append.to(EntityRef.of("asset", id)).eventJson("Changed", "{}")));
+    }
+
+    private static FanoutBuilder<Connection> builder(DataSource dataSource, String name) {
+        return Fanout.builder(PostgresStore.of(dataSource))
+                .settings(Settings.defaults()
+                        .attempts(2)
+                        .retryBackoff(Duration.ofMillis(20))
+                        .pollInterval(Duration.ofMillis(100))
+                        .reconcileInterval(Duration.ofMillis(100))
+                        .heartbeatInterval(Duration.ofMillis(100))
+                        .leaseLength(Duration.ofSeconds(name.equals("node-a") ? 5 : 2)))
+                .nodeName(name)
+                .stream("assets", s -> s.entities("asset").partitions(1).retention(Duration.ofDays(10)));
+    }
+}
