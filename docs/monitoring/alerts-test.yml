@@ -250,6 +250,22 @@ tests:
               description: Run fanout queue depths search. Fix the cause, then requeue or discard them.
       - {alertname: FanoutQueueDeadItems, eval_time: 90m, exp_alerts: *a10}
 
+  - name: FanoutQueueFilterFailing is quiet when healthy, fires, and stays firing
+    interval: 1m
+    input_series:
+      - series: fanout_queue_filter_failing{job="shop", instance="a", child="search"}
+        values: 0x9 1x90
+    alert_rule_test:
+      - {alertname: FanoutQueueFilterFailing, eval_time: 12m}
+      - alertname: FanoutQueueFilterFailing
+        eval_time: 30m
+        exp_alerts: &filter
+          - exp_labels: {job: "shop", child: "search", severity: "warning"}
+            exp_annotations:
+              summary: "The filter of an instance of search is failing"
+              description: Run fanout queue depths search. Fix the filter, then requeue what it parked.
+      - {alertname: FanoutQueueFilterFailing, eval_time: 90m, exp_alerts: *filter}
+
   - name: FanoutQueueUnconsumed is quiet when healthy, fires, and stays firing
     interval: 1m
     input_series:

@@ -148,6 +148,15 @@ groups:
           summary: "{{ $labels.child }} has {{ $value }} dead items"
           description: Run fanout queue depths {{ $labels.child }}. Fix the cause, then requeue or discard them.
 
+      - alert: FanoutQueueFilterFailing
+        expr: max by (job, child) (fanout_queue_filter_failing) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The filter of an instance of {{ $labels.child }} is failing"
+          description: Run fanout queue depths {{ $labels.child }}. Fix the filter, then requeue what it parked.
+
       # Exclude a queue whose consumers may be offline, such as devices.
       - alert: FanoutQueueUnconsumed
         expr: max by (job, child) (fanout_queue_unclaimed_seconds) > 300

@@ -120,6 +120,8 @@ public interface Queue {
      * @param lastDead the instance in which an item died last; null if no item is dead
      * @param cause the failure of that item; null if no item is dead
      * @param truncated whether the query reached a limit, so that the numbers are lower bounds
+     * @param behind the age of the oldest record that a saturated or failing instance has not received; zero if there is none
+     * @param filterFailure the failure of an instance's filter function that holds back events now; null if there is none
      */
     record Statistics(
             String queue,
@@ -130,7 +132,9 @@ public interface Queue {
             @Nullable Depth longestUnclaimed,
             @Nullable Depth lastDead,
             @Nullable String cause,
-            boolean truncated) {}
+            boolean truncated,
+            Duration behind,
+            @Nullable String filterFailure) {}
 
     /**
      * An item that has exhausted its attempts. It is kept and does not block other items.

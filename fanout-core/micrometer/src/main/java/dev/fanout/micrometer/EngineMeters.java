@@ -174,7 +174,7 @@ final class EngineMeters {
         child.gauge(
                 "fanout.retention.near",
                 "1 if retention is about to remove events that the child has not read",
-                () -> diagnosed("retention_near", name));
+                () -> Math.min(1, diagnosed("retention_near", name)));
         return new ChildMeters(child, poller::isFresh);
     }
 

@@ -39,6 +39,10 @@ final class QueueMeters {
         MeterGroup group = parent.with("child", name);
         group.gauge("fanout.queue.items", "Items that wait or are in flight", read(name, Statistics::items));
         group.gauge("fanout.queue.dead.items", "Items that are dead now", read(name, Statistics::dead));
+        group.gauge(
+                "fanout.queue.filter.failing",
+                "1 if the filter function of an instance holds back events",
+                read(name, queue -> queue.filterFailure() == null ? 0 : 1));
         group.timeGauge(
                 "fanout.queue.age",
                 "Age of the oldest item that waits or is in flight",

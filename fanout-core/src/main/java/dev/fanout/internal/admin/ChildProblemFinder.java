@@ -193,8 +193,7 @@ final class ChildProblemFinder {
                 .orElse(Duration.ZERO);
         Duration delay = child.attachment().delay();
         return survey.layout().stream(child.attachment().stream())
-                .filter(stream -> !late.isZero()
-                        && seconds(late) >= RETENTION_USED * (seconds(stream.retention()) - seconds(delay)))
+                .filter(stream -> nearsRetention(late, stream.retention().minus(delay)))
                 .map(stream -> new Problem(
                         "retention_near",
                         child.name(),
@@ -207,6 +206,10 @@ final class ChildProblemFinder {
                                         ? "Run `fanout resume " + child.name() + "`"
                                         : "Let the child catch up")
                                 + ", or declare a longer retention(..) for the stream and restart a node."));
+    }
+
+    static boolean nearsRetention(Duration age, Duration retention) {
+        return !age.isZero() && seconds(age) >= RETENTION_USED * seconds(retention);
     }
 
     /** A retention can be too long for a count of milliseconds. */

@@ -43,6 +43,7 @@ final class ProblemFinder {
             "stuck",
             "lost_records",
             "needs_rebuild",
+            "queue_filter_failing",
             "parked_events",
             "dead_queue_items",
             OTHER,
@@ -75,7 +76,7 @@ final class ProblemFinder {
         checkNodes();
         status.lanes().forEach(this::checkLane);
         checkChildren();
-        queues.forEach(queue -> problems.addAll(QueueProblems.find(queue)));
+        queues.forEach(queue -> problems.addAll(QueueProblems.find(queue, survey.layout())));
         if (status.deaf()) {
             problems.add(new Problem(
                     "listen_down",

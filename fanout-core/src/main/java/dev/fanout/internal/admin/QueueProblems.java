@@ -9,12 +9,13 @@ import dev.fanout.Queue;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
 import dev.fanout.internal.runtime.FailureText;
+import dev.fanout.spi.Layout;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** Finds dead and unconsumed queue items. The queue's cursor has passed them, so they cause no lag. */
+/** Finds the problems of a queue's instances. The queue's cursor does not wait for them, so they cause no lag. */
 final class QueueProblems {
 
     /** The same threshold as in the alert {@code FanoutQueueUnconsumed}. */
@@ -22,9 +23,32 @@ final class QueueProblems {
 
     private QueueProblems() {}
 
-    static List<Problem> find(Queue.Statistics queue) {
+    static List<Problem> find(Queue.Statistics queue, Layout layout) {
         String name = queue.queue();
         List<Problem> problems = new ArrayList<>();
+        layout.attachment(name)
+                .flatMap(attachment -> layout.stream(attachment.stream()))
+                .filter(stream -> ChildProblemFinder.nearsRetention(queue.behind(), stream.retention()))
+                .ifPresent(stream -> problems.add(new Problem(
+                        "retention_near",
+                        name,
+                        Severity.ERROR,
+                        "an instance of " + name + " is about to lose events to retention",
+                        "the instance is full or failing; its oldest unread event is " + duration(queue.behind())
+                                + " old, and stream " + stream.name() + " keeps events for "
+                                + duration(stream.retention()),
+                        "Run `fanout queue depths " + name + "`. Let the instance catch up or remove it, or declare a"
+                                + " longer retention(..) for the stream.")));
+        String filterFailure = queue.filterFailure();
+        if (filterFailure != null) {
+            problems.add(new Problem(
+                    "queue_filter_failing",
+                    name,
+                    Severity.WARNING,
+                    "the filter of an instance of " + name + " is failing",
+                    FailureText.firstLine(filterFailure),
+                    "Run `fanout queue depths " + name + "`. Fix the filter, then requeue what it parked."));
+        }
         Queue.Depth unclaimed = queue.longestUnclaimed();
         if (unclaimed != null && queue.unclaimed().compareTo(UNCONSUMED_AFTER) > 0) {
             problems.add(new Problem(
@@ -34,8 +58,7 @@ final class QueueProblems {
                     name + " has an instance without a consumer",
                     "no consumer has claimed an item of " + describe(unclaimed) + " for " + duration(queue.unclaimed())
                             + "; it holds " + count(unclaimed.items(), "item"),
-                    "Run `fanout queue depths " + name + "`. Start the consumer, or remove the instance."
-                            + " A full instance loses the events that retention removes meanwhile."));
+                    "Run `fanout queue depths " + name + "`. Start the consumer, or remove the instance."));
         }
         Queue.Depth lastDead = queue.lastDead();
         if (lastDead != null) {

@@ -220,6 +220,30 @@ class PlantedFaultsTest {
     }
 
     @Test
+    void failing_instance_filter() throws Exception {
+        Queue queue = node.queue("hooks");
+        queue.register(InstanceSpec.of("billing").filter("broken").fromBeginning());
+
+        assertShown("queue_filter_failing", "no such field", "fanout_queue_filter_failing", "FanoutQueueFilterFailing");
+
+        queue.remove("billing");
+        Run.of(Run.environment(database), "status").exits(0);
+    }
+
+    @Test
+    void retention_near_for_a_saturated_instance() throws Exception {
+        Queue queue = node.queue("hooks");
+        queue.register(InstanceSpec.of("billing").depthLimit(1).fromBeginning());
+        append("a");
+        append("b");
+        eventually(() -> queue.instances(1).get(0).state() == Queue.State.SATURATED
+                && node.status().isDrained());
+        database.execute("update fanout.log set committed_at = committed_at - interval '9 days'");
+
+        assertShown("retention_near", "the instance is full", "fanout_retention_near", "FanoutRetentionNear");
+    }
+
+    @Test
     void failing_rebuild() throws Exception {
         node.rebuilds().start("search");
 
@@ -290,6 +314,9 @@ class PlantedFaultsTest {
                         .heartbeatInterval(Duration.ofMillis(100))
                         .leaseLength(Duration.ofSeconds(name.equals("node-a") ? 5 : 2)))
                 .nodeName(name)
+                .instanceFilter("broken", config -> event -> {
+                    throw new IllegalArgumentException("no such field");
+                })
                 .stream("assets", s -> s.entities("asset").partitions(1).retention(Duration.ofDays(10)));
     }
 }

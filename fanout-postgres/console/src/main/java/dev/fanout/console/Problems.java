@@ -37,7 +37,7 @@ final class Problems {
             case "dead_node" -> "Dead node";
             case "relay_stuck", "stuck" -> "Stuck";
             case "relay_late", "late" -> "Behind";
-            case "store_down", "rebuild_failing" -> "Failing";
+            case "store_down", "rebuild_failing", "queue_filter_failing" -> "Failing";
             case "retention_near" -> "Retention";
             case "paused" -> "Paused";
             case "unconsumed_queue" -> "No consumer";
@@ -84,7 +84,7 @@ final class Problems {
             case "parked_events" -> new Link("Review parked", exchange.childUrl(subject) + "#causes");
             case "rebuilding" -> new Link("See progress", rebuild);
             case "rebuild_failing", "lost_records", "needs_rebuild" -> new Link("Open rebuild", rebuild);
-            case "dead_queue_items", "unconsumed_queue" ->
+            case "dead_queue_items", "unconsumed_queue", "queue_filter_failing" ->
                 new Link("Open queue", exchange.url("/queues", "name", subject));
             case "unowned", "store_down", "retention_near", "paused", "stuck", "late" ->
                 new Link("Open child", exchange.childUrl(subject));

@@ -269,6 +269,19 @@ abstract class QueueContract<T> extends StoreFixture<T> {
     }
 
     @Test
+    void statistics_show_a_failing_instance_until_it_is_removed() {
+        register(InstanceSpec.of("broken"));
+        Subscription broken = stored("broken");
+        Behind failing = new Behind(broken.no(), 1, State.FAILING, broken.change(), 1, "no such field");
+        store.cursors().advance(checkpoint(4, new Enqueued(List.of(), List.of(failing), Set.of())));
+        assertThat(store.claims().statistics(10, 100).get(0).filterFailure()).isEqualTo("no such field");
+
+        queues.remove(QUEUE, EntityRef.DEFAULT_TENANT, "broken");
+        assertThat(store.claims().statistics(10, 100).get(0).filterFailure()).isNull();
+        assertThat(store.claims().statistics(10, 100).get(0).behind()).isZero();
+    }
+
+    @Test
     void pruning_deletes_only_delivery_records_that_cannot_recur_however_far_an_instance_lags() {
         register(InstanceSpec.of("quick"), InstanceSpec.of("slow"));
         long quick = stored("quick").no();

@@ -24,7 +24,8 @@ abstract class QueueOperationsContract<T> extends QueueFixture<T> {
     @Test
     void a_queue_without_instances_has_empty_statistics() {
         assertThat(claims.statistics(10, 100))
-                .containsExactly(new Statistics(QUEUE, 0, 0, Duration.ZERO, Duration.ZERO, null, null, null, false));
+                .containsExactly(new Statistics(
+                        QUEUE, 0, 0, Duration.ZERO, Duration.ZERO, null, null, null, false, Duration.ZERO, null));
     }
 
     @Test

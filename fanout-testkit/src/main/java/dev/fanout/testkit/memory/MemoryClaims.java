@@ -3,10 +3,13 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.Queue.Depth;
+import dev.fanout.Queue.State;
 import dev.fanout.Queue.Statistics;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Claims;
+import dev.fanout.spi.Layout;
 import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.StreamPartition;
 import dev.fanout.testkit.memory.QueueTable.InstanceRow;
 import dev.fanout.testkit.memory.QueueTable.QueuedItem;
 import java.time.Duration;
@@ -17,6 +20,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Implements {@link Claims} in memory. */
 final class MemoryClaims implements Claims {
@@ -230,7 +235,44 @@ final class MemoryClaims implements Claims {
                         .map(this::depth)
                         .orElse(null),
                 lastDead.map(ClaimTable.UnsettledItem::cause).orElse(null),
-                Math.max(items, dead) >= cap);
+                Math.max(items, dead) >= cap,
+                behind(queue, now),
+                rows.stream()
+                        .flatMap(row -> filterFailures(row.no()))
+                        .findFirst()
+                        .orElse(null));
+    }
+
+    private Duration behind(String queue, Instant now) {
+        Layout layout = database.layout.layout();
+        Layout.Attachment attachment = layout.attachment(queue).orElseThrow();
+        return IntStream.range(
+                        0, layout.stream(attachment.stream()).orElseThrow().partitions())
+                .boxed()
+                .flatMap(partition -> database.queues.behind(attachment.no(), partition).stream()
+                        .filter(entry -> entry.state() != State.CATCHING_UP)
+                        .filter(entry -> database.queues
+                                .instance(entry.instance())
+                                .filter(row -> !row.removed())
+                                .isPresent())
+                        .flatMap(entry ->
+                                database
+                                        .log
+                                        .from(new StreamPartition(attachment.stream(), partition), entry.position())
+                                        .stream()
+                                        .limit(1)))
+                .map(row -> Duration.between(row.committedAt(), now))
+                .max(Comparator.naturalOrder())
+                .orElse(Duration.ZERO);
+    }
+
+    private Stream<String> filterFailures(long instance) {
+        return Stream.concat(
+                database.queues
+                        .behind(instance)
+                        .filter(entry -> entry.state() == State.FAILING)
+                        .flatMap(entry -> Stream.ofNullable(entry.cause())),
+                database.queues.blocks.rows(instance).map(row -> row.block().cause()));
     }
 
     @Override

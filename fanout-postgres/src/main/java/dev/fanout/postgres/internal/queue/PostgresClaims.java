@@ -402,7 +402,9 @@ public final class PostgresClaims implements Claims {
                 row.getString(8) == null ? null : depth(row, 8),
                 row.getString(13) == null ? null : depth(row, 13),
                 row.getString(7),
-                row.getBoolean(6));
+                row.getBoolean(6),
+                duration(row.getLong(18)),
+                row.getString(19));
     }
 
     @Override

@@ -2,9 +2,10 @@
 -- Parameters: 1 instance limit · 2 item limit
 -- Returns, by queue name: name, live items, dead items, age of the oldest live item, the longest time without a claim (both in
 --   microseconds), whether a limit was reached, and the cause of the latest death. Then tenant, id, live items, dead items and age
---   of two instances: the one that is unclaimed for longest, and the one with the latest death.
+--   of two instances: the one that is unclaimed for longest, and the one with the latest death. Last, the age of the oldest record
+--   that a saturated or failing instance lacks, and the cause of a filter function that fails.
 -- Reads: queue_item, queue_held_entity and queue_held_dead by skipping from instance to instance; a few probes per instance found;
---   at most the item limit per count · Locks: nothing
+--   at most the item limit per count, and as many rows of queue_behind; queue_block by queue_block_place · Locks: nothing
 -- The three searches cover all queues at once. If one reaches its limit, the first instances of each queue are examined too, so
 -- that a queue with many instances cannot hide a small one.
 -- An instance counts as claimed until its last lease ends, and whenever a consumer last returned one of its items.
@@ -37,7 +38,7 @@ with recursive request as materialized (
     union all
     select d.instance, d.nth from dead d
 ), attached as materialized (
-    select a.child as name, q.no
+    select a.child as name, q.no, a.no as attachment, a.stream
       from ${schema}.attachment a
       left join ${schema}.queue q on q.name = a.child
      where a.kind = 'QUEUE' and a.detached_at is null
@@ -80,7 +81,11 @@ select a.name, c.items, c.dead,
        coalesce((date_part('epoch', now() - u.oldest) * 1000000)::bigint, 0),
        d.tenant, d.id, ${schema}.queue_depth(d.no, r.items),
        (select count(*) from (select from ${schema}.queue_held k where k.instance = d.no and k.state = 'DEAD' limit r.items) s),
-       coalesce((date_part('epoch', now() - d.oldest) * 1000000)::bigint, 0)
+       coalesce((date_part('epoch', now() - d.oldest) * 1000000)::bigint, 0),
+       coalesce((date_part('epoch', now() - b.oldest) * 1000000)::bigint, 0),
+       coalesce(b.cause, (select k.cause from ${schema}.queue_block k
+                           cross join lateral (select from ${schema}.queue_instance i where i.no = k.instance and i.removed_at is null limit 1) i
+                           where k.queue = a.no limit 1))
   from attached a
  cross join request r
  cross join lateral (
@@ -95,6 +100,16 @@ select a.name, c.items, c.dead,
                         cross join lateral (select from ${schema}.queue_held k where k.instance = e.no and k.state = 'DEAD' limit r.items) k
                         where e.queue = a.no and e.died_at is not null limit r.items) s) as dead
        offset 0) c
+ cross join lateral (
+       select min(l.committed_at) as oldest, min(p.cause) as cause
+         from (select s.partition, min(s.position) as position, min(s.cause) filter (where s.state = 'FAILING') as cause
+                 from (select k.partition, k.position, k.state, k.cause from ${schema}.queue_behind k
+                        cross join lateral (select from ${schema}.queue_instance i where i.no = k.instance and i.removed_at is null limit 1) i
+                        where k.attachment = a.attachment and k.state <> 'CATCHING_UP' limit r.items) s
+                group by s.partition) p
+         left join lateral (select k.committed_at from ${schema}.log k
+                             where k.stream = a.stream and k.partition = p.partition and k.position >= p.position
+                             order by k.position limit 1) l on true) b
   left join lateral (select e.* from examined e where e.queue = a.no and e.unclaimed_since < now()
                       order by e.unclaimed_since, e.no limit 1) u on true
   left join lateral (select e.* from examined e where e.queue = a.no and e.died_at is not null
