@@ -128,7 +128,9 @@ class TablesBesideTest {
         await().atMost(Engines.PATIENCE).until(() -> refusals.get() > 4);
         changeAll();
         assertReadersHaveEachEventOnce();
-        assertThat(database.column("select last_error from fanout.lag where last_error is not null or parked > 0"))
+        // Only the new generation reports the refusals.
+        assertThat(database.column("select resource from fanout.lag"
+                        + " where (last_error is not null and resource not like 'child/told@%') or parked > 0"))
                 .isEmpty();
 
         refusing = false;
