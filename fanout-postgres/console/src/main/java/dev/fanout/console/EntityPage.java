@@ -54,7 +54,8 @@ final class EntityPage {
                     .withList(
                             "deliveries",
                             deliveries.stream()
-                                    .map(delivery -> delivery(exchange, entity, delivery))
+                                    .map(delivery ->
+                                            delivery(exchange, entity, delivery, isQueue(snapshot, delivery.child())))
                                     .toList())
                     .with("newestUrl", last < bounds.latestVersion() ? url(exchange, entity, "") : "")
                     .with(
@@ -85,10 +86,15 @@ final class EntityPage {
                 .with("payload", exchange.payload(event));
     }
 
-    private static Model delivery(Exchange exchange, EntityRef entity, Inspector.Delivery delivery) {
+    private static boolean isQueue(Snapshot snapshot, String name) {
+        return snapshot.topology().children().stream()
+                .anyMatch(child -> child.stored().name().equals(name) && child.kind() == Inspector.Kind.QUEUE);
+    }
+
+    private static Model delivery(Exchange exchange, EntityRef entity, Inspector.Delivery delivery, boolean queue) {
         String label = Formats.label(delivery.state());
         Badge badge = switch (delivery.state()) {
-            case APPLIED -> Badge.ok(label);
+            case APPLIED -> queue ? Badge.info("Enqueued") : Badge.ok(label);
             case PENDING, REBUILDING -> Badge.info(label);
             case PARKED, PAUSED -> Badge.warn(label);
             case EXCLUDED -> Badge.idle(label);
@@ -100,6 +106,7 @@ final class EntityPage {
                 .with("child", delivery.child())
                 .with("url", exchange.childUrl(delivery.child()))
                 .with("badge", badge.model())
+                .with("queueUrl", queue ? exchange.url("/queues", "name", delivery.child()) : "")
                 .with("excluded", delivery.state() == Inspector.Delivery.State.EXCLUDED)
                 .with("appliedVersion", delivery.appliedVersion())
                 .with("parked", parked.map(found -> ChildPage.parkedRow(exchange, delivery.child(), found)));

@@ -6,6 +6,7 @@ import dev.fanout.Status;
 import dev.fanout.Status.Problem;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /** Shows a problem with a badge, and with a link to the page that has the fix. */
 final class Problems {
@@ -61,9 +62,17 @@ final class Problems {
                 .with("badge", badge(problem).model())
                 .with("title", problem.summary())
                 .with("cause", Formats.shortened(problem.cause(), 500))
-                .with("remedy", problem.remedy())
+                .withList("remedy", parts(problem.remedy()))
                 .with("fix", "")
                 .with("url", "");
+    }
+
+    /** Splits a remedy into prose and the commands that it quotes in backticks. */
+    private static List<Model> parts(String remedy) {
+        String[] parts = remedy.split("`", -1);
+        return IntStream.range(0, parts.length)
+                .mapToObj(i -> new Model().with("text", parts[i]).with("command", i % 2 == 1))
+                .toList();
     }
 
     /** Returns the values of the template {@code problem}, with a link if a page has the fix. */
