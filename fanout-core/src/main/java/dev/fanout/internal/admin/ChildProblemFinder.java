@@ -149,7 +149,9 @@ final class ChildProblemFinder {
                     "unowned",
                     "has no node",
                     "no running node declares this child",
-                    "Start a node that declares it. If it is obsolete, run `fanout detach " + name + "`."));
+                    live.isEmpty()
+                            ? "Start the application."
+                            : "Start a node that declares it. If it is obsolete, run `fanout detach " + name + "`."));
         }
         Optional<String> failure = child.currentFailure();
         if (failure.isPresent()) {

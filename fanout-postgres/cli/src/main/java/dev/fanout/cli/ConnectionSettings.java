@@ -191,7 +191,12 @@ final class ConnectionSettings {
     }
 
     /** As in libpq, the system's authorities require full verification, because they certify anyone's host. */
-    private void trustSystemAuthorities() {
+    private void configureTls() {
+        if (!settings.getOrDefault("sslmode", "prefer")
+                .matches("(?i)disable|allow|prefer|require|verify-ca|verify-full")) {
+            throw CommandFailure.usage(
+                    "sslmode has an unknown value", "Use disable, allow, prefer, require, verify-ca or verify-full.");
+        }
         if (settings.remove("sslrootcert", "system")) {
             putIfAbsent("sslmode", "verify-full");
             if (!"verify-full".equals(settings.get("sslmode"))) {
@@ -252,7 +257,7 @@ final class ConnectionSettings {
     private PGSimpleDataSource dataSource() {
         settings.keySet().removeAll(IGNORED);
         settings.computeIfPresent("tcpKeepAlive", (name, on) -> String.valueOf(!on.matches("0|false")));
-        trustSystemAuthorities();
+        configureTls();
         useHostAddress();
         setTimeouts();
         String addresses = "//" + addresses() + "/";

@@ -44,11 +44,15 @@ final class DoctorCommand implements Action {
                 : findings.get(0).severity() == Doctor.Severity.ERROR ? Exit.CRITICAL : Exit.WARNING;
         String unchecked = "";
         List<Map<String, Object>> problemsJson = List.of();
-        // After an error, the engine may be unable to open the schema.
-        if (exit != Exit.CRITICAL) {
+        // After any other error, the engine may be unable to open the schema.
+        if (findings.stream()
+                .noneMatch(finding ->
+                        finding.severity() == Doctor.Severity.ERROR && finding.check() != Doctor.Check.CHILD_NOT_RUN)) {
             try {
-                ProblemReport problems = failures(session);
-                lines.addAll(problems.exit().compareTo(exit) > 0 ? 0 : lines.size(), problems.lines());
+                ProblemReport problems = failures(session, findings);
+                lines.addAll(
+                        problems.hasNoNodes() || problems.exit().compareTo(exit) > 0 ? 0 : lines.size(),
+                        problems.lines());
                 problemsJson = problems.json();
                 exit = problems.exit().compareTo(exit) > 0 ? problems.exit() : exit;
             } catch (FanoutException | CommandFailure unreadable) {
@@ -89,13 +93,18 @@ final class DoctorCommand implements Action {
     }
 
     /** Returns the problems that stop delivery or make data wrong. The database can be faultless all the same. */
-    private static ProblemReport failures(Session session) {
-        Status status = session.fanout().status();
+    private static ProblemReport failures(Session session, List<Doctor.Finding> findings) {
+        // Only an observation shows whether a child lacks a node because every node has died.
+        boolean notRun = findings.stream().anyMatch(finding -> finding.check() == Doctor.Check.CHILD_NOT_RUN);
+        Status status = notRun
+                ? session.fanout().inspect().observeStatus()
+                : session.fanout().status();
         return new ProblemReport(
                 session,
                 status,
                 session.fanout().inspect().problems(status).stream()
                         .filter(problem -> problem.severity() == Status.Severity.ERROR
+                                || (notRun && problem.kind().equals("no_nodes"))
                                 || List.of("store_down", "rebuild_failing").contains(problem.kind()))
                         .toList());
     }

@@ -26,6 +26,16 @@ final class ProblemReport {
         return problems.isEmpty() ? Exit.OK : severity(problems.get(0));
     }
 
+    boolean hasNoNodes() {
+        return problems.stream().anyMatch(problem -> problem.kind().equals("no_nodes"));
+    }
+
+    boolean isFailing(String child) {
+        return problems.stream()
+                .anyMatch(problem -> problem.subject().equals(child)
+                        && List.of("store_down", "rebuild_failing").contains(problem.kind()));
+    }
+
     private static Exit severity(Problem problem) {
         return problem.severity() == Status.Severity.ERROR ? Exit.CRITICAL : Exit.WARNING;
     }
@@ -61,14 +71,14 @@ final class ProblemReport {
     private String next(Problem problem) {
         String subject = problem.subject();
         return switch (problem.kind()) {
-            case "relay_stuck", "relay_late" ->
-                problems.stream().anyMatch(other -> other.kind().equals("no_nodes"))
-                        ? "start the application"
-                        : session.command("doctor");
+            case "relay_stuck", "relay_late" -> hasNoNodes() ? "start the application" : session.command("doctor");
             case "stuck" -> session.command("doctor");
             case "late" -> session.command("watch");
             case "paused" -> session.command("resume", subject);
-            case "unowned" -> "start a node that declares it; if it is obsolete: " + session.command("detach", subject);
+            case "unowned" ->
+                hasNoNodes()
+                        ? "start the application"
+                        : "start a node that declares it; if it is obsolete: " + session.command("detach", subject);
             case "store_down" -> "fix the cause; delivery resumes by itself: " + session.command("watch");
             case "parked_events" ->
                 session.command(problem.remedy().contains("queue depths") ? "queue depths" : "parked list", subject);

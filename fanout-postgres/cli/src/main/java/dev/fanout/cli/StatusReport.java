@@ -4,6 +4,7 @@ package dev.fanout.cli;
 import dev.fanout.Audits;
 import dev.fanout.Children;
 import dev.fanout.Inspector;
+import dev.fanout.Queue;
 import dev.fanout.Status;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -18,12 +19,14 @@ final class StatusReport {
     private final Inspector.Topology topology;
     private final List<ChildStatus> children;
     private final List<Audits.Summary> audits;
+    private final List<Queue.Statistics> queues;
     private final ProblemReport problems;
 
     StatusReport(Session session, Status status) {
         this.status = status;
         this.topology = session.fanout().inspect().topology();
         this.audits = session.fanout().audits().list();
+        this.queues = session.fanout().inspect().queues();
         Map<String, List<Status.Child>> partitions =
                 status.allChildren().stream().collect(Collectors.groupingBy(Status.Child::child));
         this.children = topology.children().stream()
@@ -56,7 +59,11 @@ final class StatusReport {
             table.add(
                     child.name(),
                     child.child().stored().stream(),
-                    child.isPaused() ? "paused" : lag.state(),
+                    child.isPaused()
+                            ? "paused"
+                            : lag.state() == Status.State.OK && problems.isFailing(child.name())
+                                    ? "failing"
+                                    : lag.state(),
                     lag.events(),
                     lag.age(),
                     child.sum(Status.Child::applied),
@@ -69,6 +76,12 @@ final class StatusReport {
         lines.add("");
         lines.addAll(table.linesOr("No child is attached."));
         lines.add("");
+        if (!queues.isEmpty()) {
+            Table items = new Table("QUEUE", "ITEMS", "OLDEST", "DEAD");
+            queues.forEach(queue -> items.add(queue.queue(), queue.items(), queue.age(), queue.dead()));
+            lines.addAll(items.linesOr(""));
+            lines.add("");
+        }
         if (!audits.isEmpty()) {
             lines.addAll(AuditReport.table(audits));
             lines.add("");
@@ -83,9 +96,24 @@ final class StatusReport {
                 "at", Instant.now(),
                 "problems", problems.json(),
                 "children", children.stream().map(ChildStatus::json).toList(),
+                "queues", queues.stream().map(StatusReport::json).toList(),
                 "audits", audits.stream().map(AuditReport::json).toList(),
                 "lanes", status.lanes().stream().map(StatusReport::json).toList(),
                 "nodes", topology.nodes().stream().map(Inspector.Node::name).toList());
+    }
+
+    private static Map<String, Object> json(Queue.Statistics queue) {
+        return Json.object(
+                "name",
+                queue.queue(),
+                "items",
+                queue.items(),
+                "ageMillis",
+                queue.age(),
+                "dead",
+                queue.dead(),
+                "truncated",
+                queue.truncated());
     }
 
     private static Map<String, Object> json(Status.Lane lane) {

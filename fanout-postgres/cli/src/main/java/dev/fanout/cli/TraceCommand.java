@@ -57,7 +57,8 @@ final class TraceCommand implements Action {
         Table children = new Table("CHILD", "STATE", "APPLIED VERSION", "CAUSE");
         List<Map<String, Object>> deliveries = new ArrayList<>();
         List<String> causes = new ArrayList<>();
-        for (Inspector.Delivery delivery : session.fanout().inspect().deliveries(entity)) {
+        List<Inspector.Delivery> states = session.fanout().inspect().deliveries(entity);
+        for (Inspector.Delivery delivery : states) {
             Optional<String> cause = delivery.state() == Inspector.Delivery.State.PARKED
                     ? session.fanout()
                             .children()
@@ -96,6 +97,7 @@ final class TraceCommand implements Action {
                         ? "No delivery is known, because its events are gone."
                         : "Its events reach no child."));
         lines.addAll(causes);
+        lines.addAll(queueNotes(session, states));
         lines.add("");
         lines.addAll(history.linesOr("Its events were pruned."));
         session.output()
@@ -113,6 +115,19 @@ final class TraceCommand implements Action {
                                         .toList()),
                         lines);
         return Exit.OK;
+    }
+
+    /** A queue has applied an event once it has enqueued it, which says nothing about its consumers. */
+    private static List<String> queueNotes(Session session, List<Inspector.Delivery> deliveries) {
+        return session.fanout().inspect().queues().stream()
+                .filter(queue -> queue.items() + queue.dead() > 0
+                        && deliveries.stream()
+                                .anyMatch(delivery ->
+                                        delivery.child().equals(queue.queue()) && delivery.appliedVersion() > 0))
+                .map(queue -> "For the queue " + queue.queue() + ", applied means enqueued. It has " + queue.items()
+                        + " waiting and " + queue.dead() + " dead items: "
+                        + session.command("queue depths", queue.queue()))
+                .toList();
     }
 
     private List<Event> lastEvents(Session session, EntityRef entity, long latest) {

@@ -104,6 +104,12 @@ class ConnectionSettingsTest {
     }
 
     @Test
+    void an_unknown_sslmode_is_refused_before_connecting() {
+        assertThatThrownBy(() -> ConnectionSettings.resolve("postgres://u@h.invalid/d?sslmode=bogus", Map.of()))
+                .hasMessageContaining("sslmode has an unknown value");
+    }
+
+    @Test
     void a_hosting_providers_url_verifies_against_the_system_authorities() {
         String url =
                 "postgres://u:p@h.invalid/d?sslrootcert=system&channel_binding=require&pgbouncer=true&keepalives=1";

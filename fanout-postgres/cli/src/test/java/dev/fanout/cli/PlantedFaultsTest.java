@@ -182,6 +182,13 @@ class PlantedFaultsTest {
         node.close();
 
         assertShown("no_nodes", "every node has stopped", "fanout_no_nodes", "FanoutNoNodes");
+        assertThat(Run.of(Run.environment(database), "status").out()).doesNotContain("detach");
+        assertThat(Run.of(Run.environment(database), "doctor")
+                        .out()
+                        .lines()
+                        .findFirst()
+                        .orElseThrow())
+                .contains("no node is running");
     }
 
     @Test
@@ -194,6 +201,15 @@ class PlantedFaultsTest {
         });
 
         assertShown("dead_queue_items", "HTTP 410", "fanout_queue_dead_items", "FanoutQueueDeadItems");
+        assertThat(Run.of(Run.environment(database), "status", "--json")
+                        .json()
+                        .at("/queues/0/dead")
+                        .asInt())
+                .isEqualTo(1);
+        assertThat(Run.of(Run.environment(database), "trace", "asset", "first").out())
+                .contains("0 waiting and 1 dead items");
+        assertThat(overview()).contains("<kbd>fanout queue depths hooks</kbd>");
+        assertThat(page("/entity", Map.of("type", "asset", "id", "first"))).contains("Enqueued", "open the queue");
 
         queue.discard(queue.dead("billing", 1));
         Run.of(Run.environment(database), "status").exits(0);
@@ -295,7 +311,11 @@ class PlantedFaultsTest {
     }
 
     private String overview() {
-        Console.Request request = new Console.Request("GET", "", "/", Map.of(), Map.of(), false, null, null);
+        return page("/", Map.of());
+    }
+
+    private String page(String path, Map<String, String> parameters) {
+        Console.Request request = new Console.Request("GET", "", path, parameters, Map.of(), false, null, null);
         return new String(console.handle(request).body(), UTF_8);
     }
 
