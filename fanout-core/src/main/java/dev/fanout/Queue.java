@@ -122,6 +122,7 @@ public interface Queue {
      * @param truncated whether the query reached a limit, so that the numbers are lower bounds
      * @param behind the age of the oldest record that a saturated or failing instance has not received; zero if there is none
      * @param filterFailure the failure of an instance's filter function that holds back events now; null if there is none
+     * @param lost the sum of {@link Instance#lost()} over up to 100,000 instances
      */
     record Statistics(
             String queue,
@@ -134,7 +135,8 @@ public interface Queue {
             @Nullable String cause,
             boolean truncated,
             Duration behind,
-            @Nullable String filterFailure) {}
+            @Nullable String filterFailure,
+            long lost) {}
 
     /**
      * An item that has exhausted its attempts. It is kept and does not block other items.

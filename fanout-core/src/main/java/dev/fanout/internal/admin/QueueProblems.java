@@ -39,6 +39,16 @@ final class QueueProblems {
                                 + duration(stream.retention()),
                         "Run `fanout queue depths " + name + "`. Let the instance catch up or remove it, or declare a"
                                 + " longer retention(..) for the stream.")));
+        if (queue.lost() > 0) {
+            problems.add(new Problem(
+                    "queue_lost_records",
+                    name,
+                    Severity.WARNING,
+                    "an instance of " + name + " may have missed events",
+                    "retention removed " + count(queue.lost(), "record") + " before lagging instances read them",
+                    "Find the instance with Queue.instances(..), and repair what its consumer missed. To clear this"
+                            + " warning, let the instance drain, remove it and register it again."));
+        }
         String filterFailure = queue.filterFailure();
         if (filterFailure != null) {
             problems.add(new Problem(

@@ -260,6 +260,18 @@ class PlantedFaultsTest {
     }
 
     @Test
+    void records_that_an_instance_has_lost_stay_in_the_status() {
+        node.queue("hooks").register(InstanceSpec.of("billing"));
+        database.execute("update fanout.queue_instance set lost = 2");
+
+        assertThat(Run.of(Run.environment(database), "status").exits(1).out())
+                .startsWith("WARNING: an instance of hooks may have missed events: retention removed 2 records");
+
+        node.queue("hooks").remove("billing");
+        Run.of(Run.environment(database), "status").exits(0);
+    }
+
+    @Test
     void failing_rebuild() throws Exception {
         node.rebuilds().start("search");
 

@@ -25,7 +25,7 @@ abstract class QueueOperationsContract<T> extends QueueFixture<T> {
     void a_queue_without_instances_has_empty_statistics() {
         assertThat(claims.statistics(10, 100))
                 .containsExactly(new Statistics(
-                        QUEUE, 0, 0, Duration.ZERO, Duration.ZERO, null, null, null, false, Duration.ZERO, null));
+                        QUEUE, 0, 0, Duration.ZERO, Duration.ZERO, null, null, null, false, Duration.ZERO, null, 0));
     }
 
     @Test

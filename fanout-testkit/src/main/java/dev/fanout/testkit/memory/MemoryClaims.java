@@ -240,7 +240,8 @@ final class MemoryClaims implements Claims {
                 rows.stream()
                         .flatMap(row -> filterFailures(row.no()))
                         .findFirst()
-                        .orElse(null));
+                        .orElse(null),
+                rows.stream().mapToLong(row -> database.queues.lost(row.no())).sum());
     }
 
     private Duration behind(String queue, Instant now) {

@@ -404,7 +404,8 @@ public final class PostgresClaims implements Claims {
                 row.getString(7),
                 row.getBoolean(6),
                 duration(row.getLong(18)),
-                row.getString(19));
+                row.getString(19),
+                row.getLong(20));
     }
 
     @Override

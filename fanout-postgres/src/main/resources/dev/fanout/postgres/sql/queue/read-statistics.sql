@@ -3,9 +3,9 @@
 -- Returns, by queue name: name, live items, dead items, age of the oldest live item, the longest time without a claim (both in
 --   microseconds), whether a limit was reached, and the cause of the latest death. Then tenant, id, live items, dead items and age
 --   of two instances: the one that is unclaimed for longest, and the one with the latest death. Last, the age of the oldest record
---   that a saturated or failing instance lacks, and the cause of a filter function that fails.
+--   that a saturated or failing instance lacks, the cause of a filter function that fails, and the records that instances have lost.
 -- Reads: queue_item, queue_held_entity and queue_held_dead by skipping from instance to instance; a few probes per instance found;
---   at most the item limit per count, and as many rows of queue_behind; queue_block by queue_block_place · Locks: nothing
+--   at most the item limit per count, and as many rows of queue_behind and queue_instance; queue_block by queue_block_place · Locks: nothing
 -- The three searches cover all queues at once. If one reaches its limit, the first instances of each queue are examined too, so
 -- that a queue with many instances cannot hide a small one.
 -- An instance counts as claimed until its last lease ends, and whenever a consumer last returned one of its items.
@@ -85,7 +85,9 @@ select a.name, c.items, c.dead,
        coalesce((date_part('epoch', now() - b.oldest) * 1000000)::bigint, 0),
        coalesce(b.cause, (select k.cause from ${schema}.queue_block k
                            cross join lateral (select from ${schema}.queue_instance i where i.no = k.instance and i.removed_at is null limit 1) i
-                           where k.queue = a.no limit 1))
+                           where k.queue = a.no limit 1)),
+       (select coalesce(sum(s.lost), 0)::bigint
+          from (select k.lost as lost from ${schema}.queue_instance k where k.queue = a.no and k.removed_at is null limit r.items) s)
   from attached a
  cross join request r
  cross join lateral (
