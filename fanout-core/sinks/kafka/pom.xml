@@ -79,7 +79,36 @@
       <artifactId>spring-context</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- The manual's Spring snippet needs only the starter's FanoutCustomizer. -->
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-jdbc</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.modulith</groupId>
+      <artifactId>spring-modulith-events-api</artifactId>
+      <version>${spring-modulith.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.modulith</groupId>
+      <artifactId>spring-modulith-events-core</artifactId>
+      <version>${spring-modulith.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <!-- The manual's Spring snippets need none of Boot's auto-configuration. -->
     <dependency>
       <groupId>dev.fanout</groupId>
       <artifactId>fanout-spring-boot-starter</artifactId>
