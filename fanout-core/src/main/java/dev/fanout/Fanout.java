@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Appends events in the application's transactions and delivers them to derived stores.
@@ -103,8 +104,8 @@ public final class Fanout<T> implements AutoCloseable {
      * finish, and the node releases its leases so that other nodes take over at once. Does nothing if the engine is not
      * started.
      *
-     * <p>The engine stays open, like one that only appends. It keeps its connections, and queue consumers keep running
-     * until {@link Consumer#stop} or {@link #close()}.
+     * <p>The engine stays open, like one that only appends. It keeps its connections, and queue consumers and subscriptions
+     * keep running until they or the engine are closed.
      *
      * @param timeout how long running deliveries may take; zero or less does not wait
      * @return whether everything ended in time. If not, the remaining deliveries are not interrupted, their leases
@@ -310,6 +311,52 @@ public final class Fanout<T> implements AutoCloseable {
     public List<Event> readTenant(String stream, String tenant, long after) {
         return new TenantEventReader(engine)
                 .read(Objects.requireNonNull(stream, "stream"), EntityRef.checkTenant(tenant), after);
+    }
+
+    /**
+     * Delivers a stream's events to a subscriber in this process, for example to invalidate a local cache. Every process
+     * that subscribes gets every event. Nothing is stored: a subscription is not a child, holds no lease and does not
+     * delay retention. It needs no {@link #start()}, and runs until it or the engine is closed.
+     *
+     * <p>Each event that commits after this method has returned is delivered, or else a {@linkplain Subscriber#onGap
+     * gap} is announced. A cache is therefore correct if it subscribes first and then loads. Slightly older events may
+     * arrive too. If the database is unreachable, the subscription begins later, with a gap.
+     *
+     * @param stream the stream's name; this process need not declare it
+     * @param filter selects the events, after upcasting
+     * @param subscriber receives events and gaps
+     * @return the handle that ends the subscription
+     * @throws IllegalArgumentException if the stream does not exist, or the filter names a type that an upcaster renames
+     * @throws ClosedException if the engine is closed
+     */
+    public Subscription subscribe(String stream, Filter filter, Subscriber subscriber) {
+        return subscribe(stream, filter, null, null, subscriber);
+    }
+
+    /**
+     * Subscribes to one tenant's events, or resumes an earlier subscription of any process. Otherwise works like {@link
+     * #subscribe(String, Filter, Subscriber)}.
+     *
+     * @param stream the stream's name; this process need not declare it
+     * @param filter selects the events, after upcasting
+     * @param tenant the only tenant whose events are delivered, or null for all tenants
+     * @param token the position to resume from, or null or empty to start now. It may come from an untrusted client: it
+     *     does not select the tenant, and one that is malformed, foreign or too old causes a gap
+     * @param subscriber receives events and gaps
+     * @return the handle that ends the subscription
+     * @throws IllegalArgumentException if the stream does not exist, the tenant is invalid, or the filter names a type
+     *     that an upcaster renames
+     * @throws ClosedException if the engine is closed
+     */
+    public Subscription subscribe(
+            String stream, Filter filter, @Nullable String tenant, @Nullable String token, Subscriber subscriber) {
+        return engine.subscriptions()
+                .subscribe(
+                        Names.check("stream", Objects.requireNonNull(stream, "stream")),
+                        Objects.requireNonNull(filter, "filter"),
+                        tenant == null ? null : EntityRef.checkTenant(tenant),
+                        token,
+                        Objects.requireNonNull(subscriber, "subscriber"));
     }
 
     /**

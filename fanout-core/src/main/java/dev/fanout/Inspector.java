@@ -176,8 +176,20 @@ public interface Inspector {
      *
      * @param records the records, oldest first; each entity's events are in version order
      * @param next the URL-safe position from which to continue, also if there are no records
+     * @param gap whether records since the given position may be missing, because retention has removed them or the
+     *     database was restored
      */
-    record Tail(List<Published> records, String next) {
+    record Tail(List<Published> records, String next, boolean gap) {
+
+        /**
+         * Creates a page without a gap.
+         *
+         * @param records the records, oldest first
+         * @param next the position from which to continue
+         */
+        public Tail(List<Published> records, String next) {
+            this(records, next, false);
+        }
 
         /** Copies the list. */
         public Tail {
@@ -333,7 +345,8 @@ public interface Inspector {
 
     /**
      * Reads a stream's latest records, or those that follow an earlier page. It does not wait for new records. Following
-     * continues across a repartition, and skips records that retention has removed.
+     * continues across a repartition, and reports lost records with {@link Tail#gap()}. To follow a stream in an
+     * application, use {@link Fanout#subscribe(String, Filter, Subscriber)}.
      *
      * @param stream the stream's name
      * @param from an empty string for the last records, or {@link Tail#next()} of the previous page

@@ -15,6 +15,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -22,7 +24,9 @@ import java.util.stream.IntStream;
  * Reads one page of a stream's records across its partitions, up to the heads of one snapshot.
  *
  * <p>A position is the stream's number followed by the next position in each partition, separated by dots. Partitions
- * that a later repartition adds start at 0.
+ * that a later repartition adds start at 0. The incarnation and the latest publication time of the passed records, in
+ * microseconds, follow after underscores; positions of the previous release lack them. A record that precedes the position
+ * and was published after that time has replaced one that a server crash lost.
  */
 final class TailReader {
 
@@ -30,10 +34,18 @@ final class TailReader {
             .thenComparingInt(Published::partition)
             .thenComparingLong(Published::position);
 
+    private static final Pattern SUFFIX = Pattern.compile("_([0-9]{1,5})_([0-9]{1,18})$");
+
+    /** Stands for the publication time of a position of the previous release. */
+    private static final long UNKNOWN = Long.MAX_VALUE;
+
     private final Engine<?> engine;
     private final Layout.Stream stream;
     private final long[] heads;
     private final int limit;
+    private final int incarnation;
+    private long publishedUpTo;
+    private boolean gap;
 
     private TailReader(Engine<?> engine, Survey survey, Layout.Stream stream, int limit) {
         this.engine = engine;
@@ -41,6 +53,7 @@ final class TailReader {
         this.heads = IntStream.range(0, stream.partitions())
                 .mapToLong(partition -> survey.heads().getOrDefault(new StreamPartition(stream.no(), partition), 0L))
                 .toArray();
+        this.incarnation = survey.incarnation().no();
         this.limit = Math.min(limit, engine.engineConfig().settings().slabRecords());
     }
 
@@ -63,7 +76,7 @@ final class TailReader {
         for (int index = stream.setSizes().size() - 1; index >= 0 && page.size() < limit; index--) {
             page.addAll(0, latest(stream.set(index), limit - page.size()));
         }
-        return new Tail(page, format(heads));
+        return new Tail(page, format(heads, page));
     }
 
     private List<Published> latest(PartitionSet set, int count) {
@@ -91,7 +104,20 @@ final class TailReader {
                 break;
             }
         }
-        return new Tail(page, format(positions));
+        if (gap || publishedUpTo == UNKNOWN) {
+            publishedUpTo = latestBefore(positions);
+        }
+        return new Tail(page, format(positions, page), gap);
+    }
+
+    /** Reads the latest publication time of the records that directly precede the positions. */
+    private long latestBefore(long[] positions) {
+        return IntStream.range(0, positions.length)
+                .filter(partition -> positions[partition] > 0)
+                .mapToObj(partition -> read(partition, positions[partition] - 1, 1))
+                .flatMap(List::stream)
+                .mapToLong(TailReader::micros)
+                .reduce(0, Math::max);
     }
 
     /** Returns a set's oldest unread records, and moves the positions past them. */
@@ -99,16 +125,28 @@ final class TailReader {
         List<Published> kept = new ArrayList<>();
         for (int partition = set.first(); partition < set.end(); partition++) {
             List<Published> slab = read(partition, positions[partition], count);
-            if (slab.isEmpty()) {
-                // Also moves a position back that a database restore has left beyond the head.
-                positions[partition] = heads[partition];
-            }
+            // Also moves a position back that a database restore has left beyond the head.
+            long retained = slab.isEmpty() ? heads[partition] : slab.get(0).position();
+            gap |= retained != positions[partition] || (!slab.isEmpty() && wasReplaced(partition, retained - 1));
+            positions[partition] = retained;
             kept.addAll(slab);
             kept.sort(OLDEST_FIRST);
             kept.subList(Math.min(count, kept.size()), kept.size()).clear();
         }
         kept.forEach(record -> positions[record.partition()] = record.position() + 1);
         return kept;
+    }
+
+    private boolean wasReplaced(int partition, long position) {
+        if (position < 0) {
+            return false;
+        }
+        return read(partition, position, 1).stream()
+                .anyMatch(record -> record.position() == position && micros(record) > publishedUpTo);
+    }
+
+    private static long micros(Published record) {
+        return record.at().getEpochSecond() * 1_000_000 + record.at().getNano() / 1_000;
     }
 
     private List<Published> read(int partition, long from, int count) {
@@ -130,13 +168,19 @@ final class TailReader {
                 .toList();
     }
 
-    private String format(long[] positions) {
+    private String format(long[] positions, List<Published> page) {
+        long latest = page.stream().mapToLong(TailReader::micros).reduce(publishedUpTo, Math::max);
         return stream.no() + "."
-                + Arrays.stream(positions).mapToObj(Long::toString).collect(Collectors.joining("."));
+                + Arrays.stream(positions).mapToObj(Long::toString).collect(Collectors.joining("."))
+                + "_" + incarnation + "_" + latest;
     }
 
     private long[] parse(String from) {
-        String[] parts = from.split("\\.", -1);
+        Matcher suffix = SUFFIX.matcher(from);
+        boolean hasSuffix = suffix.find();
+        gap = hasSuffix && Integer.parseInt(suffix.group(1)) != incarnation;
+        publishedUpTo = hasSuffix ? Long.parseLong(suffix.group(2)) : UNKNOWN;
+        String[] parts = (hasSuffix ? from.substring(0, suffix.start()) : from).split("\\.", -1);
         boolean valid = parts.length > 1
                 && parts.length <= heads.length + 1
                 && parts[0].equals(Integer.toString(stream.no()))

@@ -24,6 +24,7 @@ import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerRunner;
+import dev.fanout.internal.subscription.Subscriptions;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.DeclarationMapper;
 import dev.fanout.internal.topology.EngineConfig;
@@ -75,6 +76,7 @@ public final class Engine<T> {
     private final LagMonitor lagMonitor;
     private final SilentNodeFinder silentNodeFinder = new SilentNodeFinder();
     private final ConsumerManager consumerManager;
+    private final Subscriptions subscriptions;
     private final WorkerRunner opening;
 
     private volatile @Nullable StartRefusedException refusal;
@@ -136,6 +138,9 @@ public final class Engine<T> {
                 childRegistry::declaresQueue,
                 handlerOutageStatusStore,
                 databaseOutageTracker);
+        this.subscriptions = new Subscriptions(
+                store, engineConfig, databaseOutageTracker, this::requireOpen, notificationRouter::listen);
+        notificationRouter.onPublished(subscriptions::wake);
         notificationRouter.waiterRegistry().onApplied(consumerManager::enqueued);
         openOrKeepTrying();
     }
@@ -276,6 +281,7 @@ public final class Engine<T> {
                     lagMonitor,
                     this::afterRestore,
                     this::erased);
+            node.onPublished(subscriptions::wake);
             running = node;
             if (restarting) {
                 lagMonitor.reset();
@@ -375,6 +381,7 @@ public final class Engine<T> {
         // MUST NOT await the consumers first: the node would take new work meanwhile, and have no time left to release
         // its leases.
         consumerManager.end();
+        subscriptions.close();
         declaredInstances.close();
         boolean inTime = node == null || node.stop(deadline, store.wakes()::stop);
         inTime &= consumerManager.stop(deadline);
@@ -430,6 +437,7 @@ public final class Engine<T> {
 
     /** Drops the cached events after an erasure. The node's workers drop their own copies once its survey shows the erasure. */
     public void erased() {
+        subscriptions.wake();
         consumerManager.invalidateCaches();
         LocalNode<T> node = running;
         if (node != null) {
@@ -537,6 +545,10 @@ public final class Engine<T> {
 
     public ConsumerManager consumerManager() {
         return consumerManager;
+    }
+
+    public Subscriptions subscriptions() {
+        return subscriptions;
     }
 
     public NotificationRouter notificationRouter() {

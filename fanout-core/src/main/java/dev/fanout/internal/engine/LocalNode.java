@@ -138,6 +138,11 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         this.cursors = new LocalCursors<>(context, childRuntimeCache, rebuilds, cursorContext);
     }
 
+    /** Sets what to run after this node's relays have published records. MUST precede {@link #start()}. */
+    void onPublished(Runnable action) {
+        relays.onPublished(action);
+    }
+
     void start() {
         filterRollout.onChange(this::changed);
         membership.onJoined(this::reconcileSoon);

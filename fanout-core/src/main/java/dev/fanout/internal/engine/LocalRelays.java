@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.engine;
 
+import dev.fanout.FanoutListener;
 import dev.fanout.FanoutListener.WakeSource;
 import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.relay.RelayWorker;
+import dev.fanout.internal.runtime.ExceptionSafeCompositeListener;
 import dev.fanout.internal.runtime.WorkerRunner;
 import dev.fanout.spi.Lease;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -17,6 +20,7 @@ final class LocalRelays {
     private final NodeContext<?> node;
     private volatile boolean othersAlive = true;
     private volatile boolean listening = true;
+    private volatile FanoutListener listener;
 
     private record Relay(int lane, RelayWorker worker, WorkerRunner workerRunner) {
 
@@ -33,6 +37,18 @@ final class LocalRelays {
 
     LocalRelays(NodeContext<?> node) {
         this.node = node;
+        this.listener = node.config().listener();
+    }
+
+    /** Sets what the relays that begin from now on run after each publication. */
+    void onPublished(Runnable action) {
+        FanoutListener wake = new FanoutListener() {
+            @Override
+            public void published(int lane, int events, WakeSource source) {
+                action.run();
+            }
+        };
+        listener = ExceptionSafeCompositeListener.of(wake, List.of(node.config().listener()));
     }
 
     WorkerRunner begin(Lease lease, int lane, LogCache logCache) {
@@ -44,7 +60,7 @@ final class LocalRelays {
                 logCache,
                 node.config().settings(),
                 node.store().platform(),
-                node.config().listener(),
+                listener,
                 node.leaseGuard(),
                 () -> othersAlive);
         WorkerRunner workerRunner = node.runner(worker);

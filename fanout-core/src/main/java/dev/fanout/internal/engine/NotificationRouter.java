@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Routes database notifications to the local node and to threads in {@code awaitApplied}. Starts listening on first
- * use: when a node starts, or when a caller waits for a child that runs in another process. A process that only appends
- * then listens for responses only.
+ * use: when a node starts, when a caller waits for a child that runs in another process, or when a stream gets a
+ * subscriber.
  */
 public final class NotificationRouter implements Wakes.Hearer {
 
@@ -28,12 +28,18 @@ public final class NotificationRouter implements Wakes.Hearer {
     private volatile @Nullable LocalNode<?> node;
     private volatile boolean connected;
     private volatile boolean lost;
+    private volatile Runnable onPublished = () -> {};
     private boolean listening;
 
     NotificationRouter(Store<?> store) {
         this.wakes = store.wakes();
         this.platform = store.platform();
         this.remoteWaitCoordinator = new RemoteWaitCoordinator(waiterRegistry, wakes, platform);
+    }
+
+    /** Sets what to run when another node may have published records, whether or not this process runs a node. */
+    void onPublished(Runnable action) {
+        onPublished = action;
     }
 
     public WaiterRegistry waiterRegistry() {
@@ -104,6 +110,7 @@ public final class NotificationRouter implements Wakes.Hearer {
         connected = true;
         lost = false;
         forward(Wakes.Hearer::connected);
+        onPublished.run();
     }
 
     @Override
@@ -126,6 +133,7 @@ public final class NotificationRouter implements Wakes.Hearer {
     @Override
     public void published() {
         forward(Wakes.Hearer::published);
+        onPublished.run();
     }
 
     @Override

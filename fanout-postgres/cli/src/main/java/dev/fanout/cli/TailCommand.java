@@ -43,6 +43,10 @@ final class TailCommand implements Action {
     private boolean print(Session session, int most) {
         Inspector.Tail page = session.fanout().inspect().tail(stream, position, most);
         position = page.next();
+        if (page.gap()) {
+            session.output()
+                    .note("gap: records are missing here; retention removed them, or the database was restored");
+        }
         for (Inspector.Published published : page.records()) {
             Event event = published.event();
             session.output()

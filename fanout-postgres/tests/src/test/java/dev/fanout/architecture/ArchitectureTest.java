@@ -201,6 +201,7 @@ class ArchitectureTest {
             "consumer",
             "rebuild",
             "audit",
+            "subscription",
             "engine",
             "admin");
 

@@ -6,14 +6,18 @@ import dev.fanout.Event;
 import dev.fanout.spi.Log;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.LogHeads;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** Implements {@link Log} in memory. */
-final class MemoryLog implements Log {
+final class MemoryLog implements Log, LogHeads {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -44,6 +48,37 @@ final class MemoryLog implements Log {
             }
             return new Slab(records, Optional.empty());
         });
+    }
+
+    @Override
+    public Optional<Snapshot> heads(String name) {
+        return nodeConnection.read(() -> database.layout.layout().stream(name)
+                .map(stream -> new Snapshot(
+                        System.identityHashCode(database) + "/" + database.layout.incarnation(),
+                        database.layout.incarnation(),
+                        database.erasures.count(),
+                        stream.no(),
+                        stream.setSizes(),
+                        IntStream.range(0, stream.partitions())
+                                .mapToObj(partition -> head(stream.no(), partition))
+                                .toList())));
+    }
+
+    private Head head(int stream, int partition) {
+        long head = database.log.head(new StreamPartition(stream, partition));
+        return database.log
+                .at(stream, partition, head - 1)
+                .map(last -> new Head(head, last.committedAt()))
+                .orElse(Head.EMPTY);
+    }
+
+    @Override
+    public Map<Long, Long> erasedUpTo(Map<Long, Long> from) {
+        return nodeConnection.read(() -> database.log
+                .events()
+                .filter(row -> row.version() >= from.getOrDefault(row.entityNo(), Long.MAX_VALUE)
+                        && row.event(storeConfig.codec()).erased())
+                .collect(Collectors.toMap(EventRow::entityNo, EventRow::version, Math::max)));
     }
 
     @Override

@@ -11,6 +11,7 @@ import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.Log;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.LogHeads;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -18,11 +19,13 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Reads batches from the log. Each read is one statement, because several could skip records removed between them. */
-public final class PostgresLog implements Log {
+public final class PostgresLog implements Log, LogHeads {
 
     private final StoreContext storeContext;
 
@@ -89,6 +92,57 @@ public final class PostgresLog implements Log {
             }
         }
         return new Slab(records, Optional.ofNullable(dueIn));
+    }
+
+    @Override
+    public Optional<Snapshot> heads(String stream) {
+        String sql = storeContext.statements().chain("jdbc/plan-by-index", "log/read-heads");
+        return storeContext.connectionRunner().autocommit("reading the heads of a stream", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement).add(stream);
+                try (ResultSet row = MultiResults.of(statement).skip(1).rows()) {
+                    return row.next() ? Optional.of(snapshot(row)) : Optional.empty();
+                }
+            }
+        });
+    }
+
+    private static Snapshot snapshot(ResultSet row) throws SQLException {
+        Long[] positions = (Long[]) row.getArray("positions").getArray();
+        Long[] times = (Long[]) row.getArray("times").getArray();
+        List<Head> heads = new ArrayList<>();
+        for (int partition = 0; partition < positions.length; partition++) {
+            heads.add(new Head(positions[partition], EventRowMapper.instant(times[partition])));
+        }
+        List<Integer> sizes =
+                new ArrayList<>(List.of((Integer[]) row.getArray("sealed_sets").getArray()));
+        sizes.add(heads.size() - sizes.stream().mapToInt(Integer::intValue).sum());
+        return new Snapshot(
+                row.getString("origin"),
+                row.getInt("incarnation"),
+                row.getLong("erasures"),
+                row.getInt("no"),
+                sizes,
+                heads);
+    }
+
+    @Override
+    public Map<Long, Long> erasedUpTo(Map<Long, Long> from) {
+        String sql = storeContext.statements().chain("jdbc/plan-by-index", "log/read-erased-up-to");
+        return storeContext.connectionRunner().autocommit("reading erased versions", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(from.keySet().stream().mapToLong(Long::longValue).toArray())
+                        .add(from.values().stream().mapToLong(Long::longValue).toArray());
+                Map<Long, Long> erased = new HashMap<>();
+                try (ResultSet rows = MultiResults.of(statement).skip(1).rows()) {
+                    while (rows.next()) {
+                        erased.put(rows.getLong(1), rows.getLong(2));
+                    }
+                }
+                return erased;
+            }
+        });
     }
 
     @Override

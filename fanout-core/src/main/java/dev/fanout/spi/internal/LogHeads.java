@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spi.internal;
+
+import dev.fanout.spi.Layout.PartitionSet;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Supports readers that keep their position in memory. A store's {@link dev.fanout.spi.Log} implements it. Both
+ * operations need only the appender role.
+ */
+public interface LogHeads {
+
+    /**
+     * The end of a partition.
+     *
+     * @param position the position after the last record
+     * @param publishedAt the publication time of that record; the epoch if the partition is empty
+     */
+    record Head(long position, Instant publishedAt) {
+
+        /** The head of an empty partition. */
+        public static final Head EMPTY = new Head(0, Instant.EPOCH);
+    }
+
+    /**
+     * The state of a stream in one snapshot.
+     *
+     * @param origin differs between databases, and between the incarnations of one
+     * @param incarnation the incarnation's number
+     * @param erasures how many transactions have erased events
+     * @param stream the stream's number
+     * @param setSizes the sizes of the partition sets, oldest first
+     * @param heads the head of each partition, including sealed ones
+     */
+    record Snapshot(
+            String origin, int incarnation, long erasures, int stream, List<Integer> setSizes, List<Head> heads) {
+
+        /** Returns a partition set by its index. */
+        public PartitionSet set(int index) {
+            int first = setSizes.subList(0, index).stream()
+                    .mapToInt(Integer::intValue)
+                    .sum();
+            return new PartitionSet(index, first, setSizes.get(index));
+        }
+    }
+
+    /** Reads a stream's state in one statement, or returns empty if there is no such stream. */
+    Optional<Snapshot> heads(String stream);
+
+    /**
+     * Reads how far entities are erased.
+     *
+     * @param from the lowest version of interest, by entity number
+     * @return the highest erased version of each entity that has one from there on
+     */
+    Map<Long, Long> erasedUpTo(Map<Long, Long> from);
+}

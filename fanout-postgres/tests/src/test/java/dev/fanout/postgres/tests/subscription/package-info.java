@@ -1,0 +1,3 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Tests of delivery to every node. */
+package dev.fanout.postgres.tests.subscription;
