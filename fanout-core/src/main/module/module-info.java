@@ -25,6 +25,7 @@ open module dev.fanout.core {
     exports dev.fanout.internal.log;
     exports dev.fanout.internal.lookahead;
     exports dev.fanout.internal.queue;
+    exports dev.fanout.internal.ratelimit;
     exports dev.fanout.internal.rebuild;
     exports dev.fanout.internal.relay;
     exports dev.fanout.internal.retention;

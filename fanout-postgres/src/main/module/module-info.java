@@ -28,6 +28,7 @@ open module dev.fanout.postgres {
     exports dev.fanout.postgres.internal.log;
     exports dev.fanout.postgres.internal.notify;
     exports dev.fanout.postgres.internal.queue;
+    exports dev.fanout.postgres.internal.ratelimit;
     exports dev.fanout.postgres.internal.rebuild;
     exports dev.fanout.postgres.internal.schema;
     exports dev.fanout.postgres.internal.topology;

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -47,6 +50,7 @@ public final class ChildSpec<T> {
     private @Nullable String origin;
     private @Nullable String renamedFrom;
     private @Nullable Audit audit;
+    private Map<RateLimits.Target, Rate> rates = Map.of();
 
     private ChildSpec(String name) {
         this.name = name;
@@ -69,6 +73,7 @@ public final class ChildSpec<T> {
         this.origin = other.origin;
         this.renamedFrom = other.renamedFrom;
         this.audit = other.audit;
+        this.rates = other.rates;
     }
 
     /**
@@ -333,6 +338,65 @@ public final class ChildSpec<T> {
     /** {@return the intervals between automatic requeues, or an empty list for none} */
     public List<Duration> retryIntervals() {
         return retrySchedule;
+    }
+
+    /**
+     * Limits how many events a projection or a child stream receives, on all nodes together. Every event that is passed to
+     * the projection counts, also in a retry. Filtered and gated events do not. If live nodes declare different rates,
+     * the lowest applies. {@link RateLimits} changes the rate without a deploy.
+     *
+     * @param limit the rate; by default there is no limit
+     * @return the declaration
+     */
+    public ChildSpec<T> rate(Rate limit) {
+        return withRate(RateLimits.Target.ofChild(name), limit);
+    }
+
+    /**
+     * Gives the projection's rebuilds and drills a limit of their own. By default they share the child's {@link #rate}.
+     *
+     * @param limit the rate; a new generation catches up only if it exceeds the rate of new events
+     * @return the declaration
+     */
+    public ChildSpec<T> rebuildRate(Rate limit) {
+        return withRate(RateLimits.Target.ofRebuild(name), limit);
+    }
+
+    /**
+     * Limits how many items of each of a queue's instances are claimed, by all consumers together. A redelivery counts
+     * again.
+     *
+     * @param limit the rate of each instance; by default there is no limit
+     * @return the declaration
+     */
+    public ChildSpec<T> instanceRate(Rate limit) {
+        return withRate(RateLimits.Target.ofEachInstance(name), limit);
+    }
+
+    /**
+     * Limits one instance of a queue, in place of {@link #instanceRate(Rate)}.
+     *
+     * @param tenant the instance's tenant, such as {@link EntityRef#DEFAULT_TENANT}
+     * @param id the instance's id
+     * @param limit the rate
+     * @return the declaration
+     * @throws IllegalArgumentException if the tenant or the id is invalid
+     */
+    public ChildSpec<T> instanceRate(String tenant, String id, Rate limit) {
+        return withRate(RateLimits.Target.ofInstance(name, tenant, id), limit);
+    }
+
+    private ChildSpec<T> withRate(RateLimits.Target limited, Rate limit) {
+        Map<RateLimits.Target, Rate> more = new LinkedHashMap<>(rates);
+        more.put(limited, Objects.requireNonNull(limit, "limit"));
+        ChildSpec<T> copy = new ChildSpec<>(this);
+        copy.rates = Collections.unmodifiableMap(more);
+        return copy;
+    }
+
+    /** {@return the declared rate limits} */
+    public Map<RateLimits.Target, Rate> rates() {
+        return rates;
     }
 
     /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import dev.fanout.internal.admin.DefaultRateLimits;
 import dev.fanout.internal.admin.AppliedAwaiter;
 import dev.fanout.internal.admin.DefaultAudits;
 import dev.fanout.internal.admin.DefaultChildren;
@@ -420,6 +421,11 @@ public final class Fanout<T> implements AutoCloseable {
     /** {@return the results and operations of the audits} */
     public Audits audits() {
         return new DefaultAudits(engine);
+    }
+
+    /** {@return the API for showing and changing rate limits at run time} */
+    public RateLimits rateLimits() {
+        return new DefaultRateLimits(engine);
     }
 
     /** {@return the API for attaching and detaching children at run time, and for managing parked events} */

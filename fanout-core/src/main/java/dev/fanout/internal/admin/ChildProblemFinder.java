@@ -7,6 +7,9 @@ import static dev.fanout.internal.admin.ProblemText.count;
 import static dev.fanout.internal.admin.ProblemText.duration;
 import static dev.fanout.internal.runtime.FailureText.firstLine;
 
+import org.jspecify.annotations.Nullable;
+import dev.fanout.RateLimits;
+import dev.fanout.internal.ratelimit.ThrottledChildren;
 import dev.fanout.ChildSpec;
 import dev.fanout.ParkedEntity;
 import dev.fanout.Rebuild;
@@ -29,7 +32,7 @@ import java.util.TreeSet;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
-/** Explains the status of children. It queries the store only for a child that is rebuilt or has parked events. */
+/** Explains the status of children. It queries the store only for a child that is late, is rebuilt or has parked events. */
 final class ChildProblemFinder {
 
     /** The number of children for which the cause of a parked entity is read. Each costs a query. */
@@ -42,6 +45,7 @@ final class ChildProblemFinder {
     private final Survey survey;
     private final List<Node> live;
     private int causeQueries;
+    private @Nullable ThrottledChildren throttled;
 
     /** A child with its partitions and its running rebuild. */
     private record Subject(Attachment attachment, List<Status.Child> partitions, Optional<Rebuild> rebuild) {
@@ -160,6 +164,17 @@ final class ChildProblemFinder {
                     : Optional.of(child.delayed(
                             "store_down", "is failing", failure.get(), "Fix the cause; delivery resumes by itself."));
         }
+        Optional<RateLimits.Limit> limit = child.lag().state() == State.BURST ? throttlingLimit(child) : Optional.empty();
+        if (limit.isPresent()) {
+            RateLimits.Target target = limit.get().target();
+            return Optional.of(child.delayed(
+                    "throttled",
+                    "is throttled to " + limit.get().rate(),
+                    "events wait for the rate limit of " + target,
+                    "No action is needed while the lag is acceptable. To raise the limit, run `fanout rate set "
+                            + target.child() + " RATE" + (target.scope() == RateLimits.Scope.REBUILD ? " --rebuild" : "")
+                            + "`."));
+        }
         return switch (child.lag().state()) {
             case OK -> Optional.empty();
             case BURST ->
@@ -175,6 +190,12 @@ final class ChildProblemFinder {
                         "no delivery is failing; " + suspect(child, "may be slow, blocked or dead"),
                         "Look for a hanging call in the owner's thread dump, and run `fanout doctor`."));
         };
+    }
+
+    private Optional<RateLimits.Limit> throttlingLimit(Subject child) {
+        ThrottledChildren known = throttled == null ? ThrottledChildren.read(store.distances()) : throttled;
+        throttled = known;
+        return known.limitOf(child.name(), isRebuiltInPlace(child));
     }
 
     private String suspect(Subject child, String condition) {
@@ -206,6 +227,8 @@ final class ChildProblemFinder {
                                 + obstacle.map(found -> "; " + found.cause()).orElse(""),
                         (child.attachment().paused()
                                         ? "Run `fanout resume " + child.name() + "`"
+                                        : obstacle.filter(found -> found.kind().equals("throttled")).isPresent()
+                                        ? "Raise the limit with `fanout rate set`"
                                         : "Let the child catch up")
                                 + ", or declare a longer retention(..) for the stream and restart a node."));
     }

@@ -74,6 +74,7 @@ public final class DefaultChildren<T> implements Children<T> {
                         Stream.of(child))
                 .toList());
         engine.engineConfig().childFilter(child);
+        engine.rateLimiter().checkSupported(child);
         AuditDefinition.check(
                 child, engine.engineConfig(), engine.childRegistry().all(), engine.store());
         boolean attached = attachments()

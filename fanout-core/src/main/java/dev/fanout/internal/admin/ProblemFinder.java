@@ -48,6 +48,7 @@ final class ProblemFinder {
             "dead_queue_items",
             OTHER,
             "rebuilding",
+            "throttled",
             "relay_late",
             "late",
             "listen_down");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cluster;
 
+import dev.fanout.internal.ratelimit.DeclaredRates;
 import dev.fanout.ChildSpec;
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.InstanceSpec;
@@ -79,6 +80,7 @@ public final class NodeCapabilities {
         shadowAudits.forEach(audit -> names.add(auditCapability(audit)));
         names.addAll(declaredInstances);
         names.addAll(proposedDelays);
+        childRegistry.all().forEach(child -> names.addAll(DeclaredRates.capabilities(child)));
         childRegistry.all().stream()
                 .filter(child -> ProjectionCapabilities.generations(child) != null && names.contains(child.name()))
                 .forEach(child -> names.add(generationCapability(child.name(), 1)));

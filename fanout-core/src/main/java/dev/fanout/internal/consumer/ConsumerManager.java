@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.consumer;
 
+import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.Consumer;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.FanoutListener;
@@ -28,6 +29,7 @@ public final class ConsumerManager {
 
     private final Store<?> store;
     private final Settings settings;
+    private final RateLimiter rateLimiter;
     private final FanoutListener listener;
     private final Platform platform;
     private final DatabaseOutageTracker databaseOutageTracker;
@@ -51,6 +53,7 @@ public final class ConsumerManager {
     public ConsumerManager(
             Store<?> store,
             Settings settings,
+ RateLimiter rateLimiter,
             FanoutListener listener,
             Duration starvedAfter,
             WarningThrottle warnings,
@@ -59,6 +62,7 @@ public final class ConsumerManager {
             DatabaseOutageTracker databaseOutageTracker) {
         this.store = store;
         this.settings = settings;
+        this.rateLimiter = rateLimiter;
         this.listener = listener;
         this.starvedAfter = starvedAfter;
         this.warnings = warnings;
@@ -75,7 +79,7 @@ public final class ConsumerManager {
     }
 
     private ItemClaimer open(String queue) {
-        return new ItemClaimer(queue, store.claims(), settings, platform, itemEventCache, depthMonitor(queue));
+        return new ItemClaimer(queue, store.claims(), settings, platform, itemEventCache, depthMonitor(queue), rateLimiter);
     }
 
     private DepthMonitor depthMonitor(String queue) {

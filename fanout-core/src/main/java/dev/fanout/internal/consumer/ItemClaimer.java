@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.consumer;
 
+import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.Event;
 import dev.fanout.FanoutException;
@@ -57,6 +58,7 @@ public final class ItemClaimer {
     private final Backoff backoff;
     private final QueueItemEventCache itemEventCache;
     private final DepthMonitor depths;
+    private final ClaimThrottle throttle;
     private final NonEmptyInstancePager probed;
     private final RoundRobinInstanceSelector instanceSelector = new RoundRobinInstanceSelector();
     private final List<Runnable> waiting = new CopyOnWriteArrayList<>();
@@ -69,7 +71,7 @@ public final class ItemClaimer {
             Settings settings,
             Platform platform,
             QueueItemEventCache itemEventCache,
-            DepthMonitor depths) {
+            DepthMonitor depths, RateLimiter rateLimiter) {
         this.queue = queue;
         this.claims = claims;
         this.settings = settings;
@@ -77,6 +79,10 @@ public final class ItemClaimer {
         this.backoff = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
         this.itemEventCache = itemEventCache;
         this.depths = depths;
+        this.throttle = new ClaimThrottle(queue, rateLimiter, depths, platform, line -> {
+            instanceSelector.permitted(line);
+            waiting.forEach(Runnable::run);
+        });
         this.probed = new NonEmptyInstancePager(queue, claims, PROBED_INSTANCES);
     }
 
@@ -124,13 +130,12 @@ public final class ItemClaimer {
             itemEventCache.dropIfStale();
             return List.of();
         }
-        List<Long> numbers = lines.stream().map(Line::no).toList();
         long readIn = instancesGeneration;
         List<Claim> got = List.of();
         try {
-            got = mode == ClaimMode.SINGLE
-                    ? claims.claim(numbers, most, lease, settings.attempts())
-                    : claims.claimPlain(numbers, most, lease);
+            got = throttle.claim(lines, most, (numbers, permitted) -> mode == ClaimMode.SINGLE
+                    ? claims.claim(numbers, permitted, lease, settings.attempts())
+                    : claims.claimPlain(numbers, permitted, lease));
         } finally {
             instanceSelector.claimed(lines, got, got.size() == most, mode);
         }
@@ -202,12 +207,14 @@ public final class ItemClaimer {
 
     /** Claims items of one instance. */
     List<Item> claim(Line line, int most, Duration lease) {
-        List<Long> number = List.of(line.no());
-        List<Claim> got = claims.claimPlain(number, most, lease);
-        if (got.isEmpty()) {
-            got = claims.claim(number, most, lease, settings.attempts());
-            depths.touched(line);
-        }
+        List<Claim> got = throttle.claim(List.of(line), most, (number, permitted) -> {
+            List<Claim> claimed = claims.claimPlain(number, permitted, lease);
+            if (claimed.isEmpty()) {
+                claimed = claims.claim(number, permitted, lease, settings.attempts());
+                depths.touched(line);
+            }
+            return claimed;
+        });
         instanceSelector.claimed(List.of(line), got, false, ClaimMode.SINGLE);
         return items(List.of(line), got);
     }

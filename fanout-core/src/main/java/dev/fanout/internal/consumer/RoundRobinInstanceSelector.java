@@ -138,6 +138,12 @@ final class RoundRobinInstanceSelector {
         seen(lines);
     }
 
+    /** Adds an instance that its rate limit has held back. */
+    synchronized void permitted(Line line) {
+        add(line, bulk, false);
+        recent.put(line.no(), line);
+    }
+
     private void seen(List<Line> lines) {
         recent.clear();
         lines.forEach(line -> recent.put(line.no(), line));

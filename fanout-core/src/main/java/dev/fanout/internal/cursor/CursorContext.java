@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cursor;
 
+import dev.fanout.internal.ratelimit.RateLimiter;
+import org.jspecify.annotations.Nullable;
 import dev.fanout.FanoutListener;
 import dev.fanout.Settings;
 import dev.fanout.internal.await.WaiterRegistry;
@@ -17,6 +19,7 @@ import java.util.function.BiConsumer;
  *
  * @param unknownEventHandler receives the child's name and the reason when a projection reports an unknown event
  * @param erasures rises when the workers must drop the events that they hold, because some were erased
+ * @param rateLimiter the rate limits of the node; null for none
  */
 public record CursorContext(
         LogCache logCache,
@@ -28,9 +31,10 @@ public record CursorContext(
         PartitionFailureBuffer failureBuffer,
         BiConsumer<String, String> unknownEventHandler,
         Platform platform,
-        AtomicLong erasures) {
+        AtomicLong erasures,
+        @Nullable RateLimiter rateLimiter) {
 
-    /** Creates the context of a node that has seen no erasure. */
+    /** Creates the context of a node that has seen no erasure and has no rate limits. */
     public CursorContext(
             LogCache logCache,
             MemoryBudget memoryBudget,
@@ -51,7 +55,8 @@ public record CursorContext(
                 failureBuffer,
                 unknownEventHandler,
                 platform,
-                new AtomicLong());
+                new AtomicLong(),
+ null);
     }
 
     /** Returns a copy with another cache and other settings. */
@@ -66,6 +71,7 @@ public record CursorContext(
                 failureBuffer,
                 unknownEventHandler,
                 platform,
-                erasures);
+                erasures,
+ rateLimiter);
     }
 }

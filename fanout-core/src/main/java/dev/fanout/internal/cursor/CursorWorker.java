@@ -115,6 +115,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
     private final CursorReporter cursorReporter;
     private final Platform platform;
     private final CursorPacer pacer;
+    private final CursorThrottle throttle;
     private final Runnable signal;
     private final LogCache logCache;
     private final PendingCacheInvalidation pendingInvalidation;
@@ -174,6 +175,8 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
                 tombstoneRouter,
                 childRuntime.rejectionGuard());
         MemoryBudget memoryBudget = cursorContext.memoryBudget();
+        this.batchSizer = new BatchSizer(memoryBudget, FIRST_BATCH);
+        this.throttle = new CursorThrottle(cursorContext.rateLimiter(), attachment, cursorStoreAccess.source(), childRuntime.spec(), projectionInvoker, batchSizer);
         this.parkedRedelivery = new ParkedRedelivery<>(
                 attachment,
                 partition.partition(),
@@ -182,6 +185,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
                 childFilterRunner,
                 batchDelivery,
                 new BatchSizer(memoryBudget, FIRST_PAGE),
+ throttle,
                 platform,
                 cursorState,
                 this::onCheckpoint);
@@ -191,7 +195,6 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         this.retryTracker = new RetryTracker(childRuntime.childHealth(), settings, backoff);
         this.erasureTracker = new ErasureTracker(
                 cursorContext.erasures()::get, cursorStoreAccess.erasureEvidence(), retryTracker, pacer);
-        this.batchSizer = new BatchSizer(memoryBudget, FIRST_BATCH);
         this.checkpointScheduler = new CheckpointScheduler(attachment.child(), batchSizer, cursorContext, signal);
         this.log = cursorStoreAccess.log();
         this.partitionReader = new PartitionReader(partition, attachment, cursorStoreAccess, logCache);
@@ -292,10 +295,14 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
                 writePending();
                 reload();
             }
+            if (throttle.mustWait()) {
+                return throttle.nextStep().orSooner(checkpointScheduler.nextStep());
+            }
             if (redeliveryTimeSlicer.tryClaimStep()) {
                 return redeliverParked();
             }
             return processBatch()
+ .orSooner(throttle.nextStep())
                     .orSooner(checkpointScheduler.nextStep())
                     .orSooner(batchDelivery.runBackgroundWork())
                     .orSooner(redeliveryTimeSlicer.isRequested() ? NextStep.NOW : NextStep.ON_SIGNAL);
@@ -330,6 +337,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
     /** Writes the pending checkpoint, so that the next owner repeats nothing. */
     @Override
     public void finish() {
+        throttle.close();
         try {
             writePending();
         } catch (FanoutException failure) {
@@ -402,6 +410,10 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         pacer.recordBatch(selection.lookahead() == Lookahead.NONE && selection.slab() >= batchSizer.records());
 
         PlannedBatch<T> plannedBatch = plan(selection);
+        int due = plannedBatch.plan().due().size();
+        if (due > 0 && throttle.acquire(due) == 0) {
+            return throttle.nextStep();
+        }
         DeliveryAttempt<T> attempt = deliver(plannedBatch);
         StepProgress stepProgress = checkpoint(plannedBatch, attempt);
 
@@ -444,6 +456,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
                 plannedBatch.checkpointBuilder(),
                 retryTracker,
                 () -> leaseGuard.holds(lease),
+ throttle,
                 platform);
         attempt.run();
         return attempt;

@@ -43,6 +43,7 @@ final class DeliveryAttempt<T> {
     private final CheckpointBuilder checkpointBuilder;
     private final RetryTracker retryTracker;
     private final BooleanSupplier owned;
+    private final CursorThrottle throttle;
     private final Platform platform;
     private final Map<Long, Due> failedByEntity = new HashMap<>();
 
@@ -59,13 +60,15 @@ final class DeliveryAttempt<T> {
             CheckpointBuilder checkpointBuilder,
             RetryTracker retryTracker,
             BooleanSupplier owned,
+            CursorThrottle throttle,
             Platform platform) {
         this.plan = plan;
-        this.chunks = chunks;
+        this.chunks = throttle.limit(chunks, plan, retryTracker.entities());
         this.batchDelivery = batchDelivery;
         this.checkpointBuilder = checkpointBuilder;
         this.retryTracker = retryTracker;
         this.owned = owned;
+        this.throttle = throttle;
         this.platform = platform;
     }
 
@@ -102,6 +105,14 @@ final class DeliveryAttempt<T> {
     }
 
     void run() throws Exception {
+        try {
+            deliverChunks();
+        } finally {
+            throttle.release(plan);
+        }
+    }
+
+    private void deliverChunks() throws Exception {
         if (plan.due().isEmpty()) {
             return;
         }
@@ -134,7 +145,7 @@ final class DeliveryAttempt<T> {
                 .toList();
         // Only other entities can distinguish a poison event from an outage.
         for (List<Due> entity : entities(left)) {
-            if (succeeded || mustEnd(time)) {
+            if (succeeded || mustEnd(time) || !throttle.tryProbe()) {
                 return;
             }
             deliver(entity.subList(0, 1));

@@ -58,6 +58,7 @@ final class ParkedRedelivery<T> {
     private final ChildFilterRunner childFilterRunner;
     private final BatchDelivery<T> batchDelivery;
     private final BatchSizer batchSizer;
+    private final CursorThrottle throttle;
     private final Platform platform;
     private final CursorState<T> cursorState;
     private final BiConsumer<Advance, List<LogRecord>> written;
@@ -76,6 +77,7 @@ final class ParkedRedelivery<T> {
             ChildFilterRunner childFilterRunner,
             BatchDelivery<T> batchDelivery,
             BatchSizer batchSizer,
+ CursorThrottle throttle,
             Platform platform,
             CursorState<T> cursorState,
             BiConsumer<Advance, List<LogRecord>> written) {
@@ -86,6 +88,7 @@ final class ParkedRedelivery<T> {
         this.childFilterRunner = childFilterRunner;
         this.batchDelivery = batchDelivery;
         this.batchSizer = batchSizer;
+        this.throttle = throttle;
         this.platform = platform;
         this.cursorState = cursorState;
         this.written = written;
@@ -125,15 +128,26 @@ final class ParkedRedelivery<T> {
         }
         boolean isDiscarded =
                 request.wish() == Wish.DISCARD && events.get(0).event().version() <= request.upTo();
-        PageResult pageResult = isDiscarded
-                ? discard(request, events)
-                : childRuntime.latestOnly() ? deliverNewest(request, events) : deliver(request, events);
+        PageResult pageResult = isDiscarded ? discard(request, events) : deliverPermitted(request, events);
         if (pageResult.failedOutcome().isPresent()) {
             // The next attempt must see the events that are parked until then.
             search = null;
         }
         batchSizer.recordDuration(events.size(), platform.nanoTime() - begun);
         return pageResult;
+    }
+
+    /** Delivers as much of a page as the child's rate limit permits now. The request stays open for the rest. */
+    private PageResult deliverPermitted(Request request, List<LogRecord> events) throws Exception {
+        int permitted = throttle.acquire(childRuntime.latestOnly() ? 1 : events.size());
+        if (permitted == 0) {
+            return PageResult.DONE;
+        }
+        try {
+            return childRuntime.latestOnly() ? deliverNewest(request, events) : deliver(request, events.subList(0, permitted));
+        } finally {
+            throttle.release();
+        }
     }
 
     private PageResult discard(Request request, List<LogRecord> events) {

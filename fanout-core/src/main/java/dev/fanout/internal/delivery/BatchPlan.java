@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.delivery;
 
+import java.util.Collections;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.spi.Cursors.Aside;
@@ -145,6 +146,16 @@ public final class BatchPlan {
     /** Returns the records to deliver, in log order. */
     public List<Due> due() {
         return due;
+    }
+
+    /** Returns the number of planned records, due or not. */
+    public int size() {
+        return records.size();
+    }
+
+    /** Returns the index of the first record that a due one supersedes, or else its own. */
+    public int firstIndex(Due one) {
+        return Collections.min(superseded.getOrDefault(one.index(), List.of(one.index())));
     }
 
     /** Returns the due records that are not yet settled, in log order. */

@@ -77,6 +77,11 @@ public final class BatchSizer {
         lastNanos = nanos;
     }
 
+    /** Lowers the size of the next batch to at most {@code most} records. */
+    public void limit(int most) {
+        records = Math.min(records, most);
+    }
+
     public boolean isSmallest() {
         return records() == 1;
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.delivery;
 
+import java.util.concurrent.atomic.AtomicLong;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.internal.runtime.CallWatchdog;
@@ -21,6 +22,7 @@ public final class ProjectionInvoker {
     private final Duration timeout;
     private final HangListener hangListener;
     private final int incarnation;
+    private final AtomicLong eventsPassed = new AtomicLong();
 
     /** Creates the invoker of a partition. Delivered events carry the given database incarnation. */
     public ProjectionInvoker(Platform platform, Duration timeout, HangListener hangListener, int incarnation) {
@@ -54,6 +56,7 @@ public final class ProjectionInvoker {
      * @param idleTimeLeft supplies how much longer the call's transaction may stay idle; invoked from other threads
      */
     DeliveryResult call(List<Event> events, ProjectionCall projection, Supplier<Duration> idleTimeLeft) {
+        eventsPassed.addAndGet(events.size());
         try (CallWatchdog callWatchdog = new CallWatchdog(platform, timeout, idleTimeLeft, hangListener)) {
             callWatchdog.begin();
             try {
@@ -71,6 +74,11 @@ public final class ProjectionInvoker {
         return incarnation == 0
                 ? events
                 : events.stream().map(event -> event.in(incarnation)).toList();
+    }
+
+    /** Returns the number of events in all calls so far. */
+    public long eventsPassed() {
+        return eventsPassed.get();
     }
 
     /** Returns a watchdog for other calls to user code on the current thread. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.engine;
 
+import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.Append;
 import dev.fanout.ClosedException;
 import dev.fanout.FanoutListener;
@@ -67,6 +68,7 @@ public final class Engine<T> {
     private final NodeCapabilities nodeCapabilities;
     private final FilterRollout filterRollout;
     private final DelayRollout delayRollout;
+    private final RateLimiter rateLimiter;
     private final DeclaredInstances declaredInstances;
     private final Declaration declaration;
     private final Platform platform;
@@ -95,6 +97,7 @@ public final class Engine<T> {
         this.store = store;
         this.engineConfig = engineConfig;
         this.childRegistry = new ChildRegistry<>(engineConfig.children());
+        this.rateLimiter = new RateLimiter(store, childRegistry, engineConfig.settings());
         this.nodeCapabilities = new NodeCapabilities(
                 childRegistry,
                 engineConfig.instanceFilters().keySet(),
@@ -132,6 +135,7 @@ public final class Engine<T> {
         this.consumerManager = new ConsumerManager(
                 store,
                 engineConfig.settings(),
+ rateLimiter,
                 listener,
                 engineConfig.lagLimits().late(),
                 engineConfig.warnings(),
@@ -274,6 +278,7 @@ public final class Engine<T> {
                     nodeCapabilities,
                     filterRollout,
                     delayRollout,
+ rateLimiter,
                     declaredInstances,
                     layout,
                     databaseOutageTracker,
@@ -528,6 +533,10 @@ public final class Engine<T> {
 
     public DeclaredInstances declaredInstances() {
         return declaredInstances;
+    }
+
+    public RateLimiter rateLimiter() {
+        return rateLimiter;
     }
 
     public DelayRollout delayRollout() {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.engine;
 
+import java.util.concurrent.atomic.AtomicLong;
+import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.ChildSpec;
 import dev.fanout.FanoutListener;
 import dev.fanout.FanoutListener.WakeSource;
@@ -56,6 +58,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     private final NodeCapabilities nodeCapabilities;
     private final FilterRollout filterRollout;
     private final DelayRollout delayRollout;
+    private final RateLimiter rateLimiter;
     private final Membership membership;
     private final Reconciler reconciler;
     private final WorkerRunner heartbeat;
@@ -80,6 +83,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
             NodeCapabilities nodeCapabilities,
             FilterRollout filterRollout,
             DelayRollout delayRollout,
+ RateLimiter rateLimiter,
             DeclaredInstances declaredInstances,
             Layout layout,
             DatabaseOutageTracker databaseOutageTracker,
@@ -94,6 +98,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         this.nodeCapabilities = nodeCapabilities;
         this.filterRollout = filterRollout;
         this.delayRollout = delayRollout;
+        this.rateLimiter = rateLimiter;
         this.leasableResources = new LeasableResources<>(
                 layout, childRegistry.all(), engineConfig.shadowAudits().keySet(), 0);
         this.membership =
@@ -134,7 +139,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
                 waiterRegistry,
                 lagMonitor.failureBuffer(),
                 this::leaveToOthers,
-                platform);
+                platform, new AtomicLong(), rateLimiter);
         this.cursors = new LocalCursors<>(context, childRuntimeCache, rebuilds, cursorContext);
     }
 
@@ -385,6 +390,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         if (delayRollout.onSurvey(survey.layout(), alive, membership.isWithdrawn())) {
             changed();
         }
+        rateLimiter.onSurvey(survey.layout(), alive, membership.isWithdrawn());
         cursors.onSurvey(survey);
         housekeeping.scheduleRetries();
         housekeeping.executeRebuildRequests(survey.requestedRebuilds());
@@ -396,6 +402,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         filterRollout.sweep();
         housekeeping.sweep();
         erasureMonitor.sweep();
+        rateLimiter.sweep();
     }
 
     private void leaveToOthers(String child, String why) {

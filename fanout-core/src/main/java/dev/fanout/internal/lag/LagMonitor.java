@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.lag;
 
+import dev.fanout.internal.ratelimit.ThrottledChildren;
 import dev.fanout.FanoutListener;
 import dev.fanout.LagLimits;
 import dev.fanout.Settings;
@@ -232,7 +233,13 @@ public final class LagMonitor implements Worker {
     }
 
     /** Classifies a reading against the earlier ones. */
-    public synchronized Status classify(Reading reading, Layout current) {
+    public Status classify(Reading reading, Layout current) {
+        boolean mayBeLate = reading.places().stream()
+                .anyMatch(place -> place.age().compareTo(limits.late().dividedBy(2)) > 0);
+        return classify(reading, current, mayBeLate ? ThrottledChildren.read(distances) : ThrottledChildren.NONE);
+    }
+
+    private synchronized Status classify(Reading reading, Layout current, ThrottledChildren throttled) {
         // Read the clock under the lock: concurrent readings can complete in either order.
         long now = platform.nanoTime();
         Set<String> stuck = new HashSet<>(hosts.unowned(reading.hosts(), child -> isOverdue(reading, child), now));
@@ -244,13 +251,13 @@ public final class LagMonitor implements Worker {
                         .toList(),
                 reading.places().stream()
                         .filter(known)
-                        .map(place -> classify(place, pipeline, stuck, now))
+                        .map(place -> classify(place, pipeline, stuck, throttled, now))
                         .toList(),
                 reading.historyFrom(),
                 listenOutageDetector.check(now),
                 reading.places().stream()
                         .filter(known.negate())
-                        .map(place -> classify(place, pipeline, stuck, now))
+                        .map(place -> classify(place, pipeline, stuck, throttled, now))
                         .toList(),
                 reading.problems());
         Set<String> there = lags(status.lanes(), status.allChildren()).keySet();
@@ -284,8 +291,8 @@ public final class LagMonitor implements Worker {
         return now - lastRelayPolls.computeIfAbsent(lane.lane(), first -> now) < relayTimeout;
     }
 
-    private Status.Child classify(Place place, UpstreamBacklogCalculator pipeline, Set<String> stuck, long now) {
-        Lag lag = lag(place, pipeline, now);
+    private Status.Child classify(Place place, UpstreamBacklogCalculator pipeline, Set<String> stuck, ThrottledChildren throttled, long now) {
+        Lag lag = lag(place, pipeline, throttled, now);
         Counts counts = place.cursor().counts();
         return new Status.Child(
                 place.child(),
@@ -306,11 +313,15 @@ public final class LagMonitor implements Worker {
                 place.drill());
     }
 
-    private Lag lag(Place place, UpstreamBacklogCalculator pipeline, long now) {
+    private Lag lag(Place place, UpstreamBacklogCalculator pipeline, ThrottledChildren throttled, long now) {
         Duration age = age(place, now);
         if (pipeline.waitsAtBarrier(place)) {
             // Only the earlier partitions show whether the child is stuck. The trend starts when they are finished.
             trends.remove(Resource.PartitionResource.name(place.child(), place.partition()));
+        }
+        boolean backfilling = place.ofHistory().unfilled() > 0;
+        if (throttled.limitOf(place.child(), backfilling).isPresent()) {
+            lagTrendClassifier(Resource.PartitionResource.name(place.child(), place.partition())).excuse(now);
         }
         State state = lagTrendClassifier(Resource.PartitionResource.name(place.child(), place.partition()))
                 .classify(now, UpstreamBacklogCalculator.level(place), age, pipeline.isUpstreamDraining(place));

@@ -76,6 +76,11 @@ final class LagTrendClassifier {
         return state != State.OK && shrinking;
     }
 
+    /** Restarts the time to STUCK, because a rate limit holds the backlog back on purpose. */
+    void excuse(long now) {
+        fellAt = now;
+    }
+
     private boolean isLate(Duration age) {
         Duration limit = state == State.OK ? limits.late() : limits.late().dividedBy(2);
         return age.compareTo(limit) > 0;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.topology;
 
+import dev.fanout.RateLimits;
 import dev.fanout.ChildSpec;
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.StartRefusedException;
@@ -19,6 +20,14 @@ public final class ChildValidator {
 
     public static void check(ChildSpec<?> child, Collection<StreamSpec> streams) {
         checkStream(child, streams);
+        for (RateLimits.Target target : child.rates().keySet()) {
+            if ((target.scope() == RateLimits.Scope.INSTANCE) != (child.kind() == Kind.QUEUE)) {
+                throw new StartRefusedException("child '" + child.name() + "' "
+                        + (child.kind() == Kind.QUEUE
+                                ? "is a queue, whose limits apply to its instances; declare only instanceRate(..)"
+                                : "is not a queue, so it has no instances; declare rate(..) instead of instanceRate(..)"));
+            }
+        }
         if (child.kind() == Kind.STREAM) {
             checkTarget(child, streams);
         }

@@ -90,6 +90,10 @@ grant select, insert, update, delete on ${schema}.document_definition, ${schema}
 grant select on ${schema}.audit_status, ${schema}.audit_findings to ${roles}_reader;
 grant select, insert, update, delete on ${schema}.audit_run, ${schema}.audit_finding to ${roles}_runner;
 
+-- Rate limits. An appender consumes queues and removes their instances.
+grant select on ${schema}.rate_limits to ${roles}_reader;
+grant select, insert, update, delete on ${schema}.rate_limit, ${schema}.rate_schedule to ${roles}_appender;
+
 -- A runner terminates the backend of a dead runner that blocks it. This is allowed within one login role. If runners log in as
 -- different roles, also run:
 -- grant pg_signal_backend to ${roles}_runner.

@@ -189,6 +189,7 @@ class ArchitectureTest {
             "log",
             "append",
             "topology",
+            "ratelimit",
             "cluster",
             "lag",
             "await",
@@ -218,6 +219,7 @@ class ArchitectureTest {
             "rebuild",
             "erasure",
             "audit",
+            "ratelimit",
             "cluster",
             "notify",
             "doctor");

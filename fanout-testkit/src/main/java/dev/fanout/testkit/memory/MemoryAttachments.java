@@ -133,6 +133,7 @@ final class MemoryAttachments implements Attachments, DeclaredDelays, FilterHist
         database.layout.rename(child, newName);
         database.rebuilds.rename(child, newName);
         database.queues.rename(child, newName);
+        database.rateLimits.rename(child, newName);
     }
 
     private boolean isRebuilding(String child) {
@@ -287,6 +288,8 @@ final class MemoryAttachments implements Attachments, DeclaredDelays, FilterHist
             return new Deletion.Going(removed);
         }
         database.layout.remove(stream);
+        database.rateLimits.removeChildren(child -> database.layout.children().stream()
+                .noneMatch(stored -> stored.attachment().child().equals(child)));
         database.wakes.changed();
         return new Deletion.Gone();
     }

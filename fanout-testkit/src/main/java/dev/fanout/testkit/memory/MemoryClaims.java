@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.RateLimits.Target;
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.Queue.Depth;
 import dev.fanout.Queue.State;
@@ -219,8 +220,8 @@ final class MemoryClaims implements Claims {
         long items = depths.stream().mapToLong(Depth::items).sum();
         long dead = depths.stream().mapToLong(Depth::dead).sum();
         Optional<InstanceRow> unclaimed = rows.stream()
-                .filter(row -> !database.claims.unclaimed(row.no(), now).isZero())
-                .max(Comparator.comparing(row -> database.claims.unclaimed(row.no(), now)));
+                .filter(row -> !unclaimed(queue, row, now).isZero())
+                .max(Comparator.comparing(row -> unclaimed(queue, row, now)));
         Optional<ClaimTable.UnsettledItem> lastDead = rows.stream()
                 .flatMap(row -> database.claims.dead(row.no()).stream())
                 .reduce((one, next) -> next.since().isBefore(one.since()) ? one : next);
@@ -229,7 +230,7 @@ final class MemoryClaims implements Claims {
                 Math.min(items, cap),
                 Math.min(dead, cap),
                 depths.stream().map(Depth::age).max(Comparator.naturalOrder()).orElse(Duration.ZERO),
-                unclaimed.map(row -> database.claims.unclaimed(row.no(), now)).orElse(Duration.ZERO),
+                unclaimed.map(row -> unclaimed(queue, row, now)).orElse(Duration.ZERO),
                 unclaimed.map(this::depth).orElse(null),
                 lastDead.flatMap(entry -> database.queues.instance(entry.item().instance()))
                         .map(this::depth)
@@ -285,5 +286,13 @@ final class MemoryClaims implements Claims {
             }
             return deleted;
         });
+    }
+
+    /** An instance has a consumer while one waits for its rate limit. */
+    private Duration unclaimed(String queue, InstanceRow row, Instant now) {
+        Duration unclaimed = database.claims.unclaimed(row.no(), now);
+        Duration unthrottled = Duration.between(
+                database.rateLimits.throttledUntil(Target.ofInstance(queue, row.spec().tenant(), row.spec().id())), now);
+        return unthrottled.isNegative() ? Duration.ZERO : unthrottled.compareTo(unclaimed) < 0 ? unthrottled : unclaimed;
     }
 }

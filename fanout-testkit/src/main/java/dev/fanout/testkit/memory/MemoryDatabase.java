@@ -50,6 +50,7 @@ public final class MemoryDatabase {
     final ProgressTable progress = new ProgressTable(undoLog);
     final ProblemTable problems = new ProblemTable(undoLog);
     final AuditTable audits = new AuditTable(undoLog);
+    final RateLimitTable rateLimits = new RateLimitTable(undoLog);
     final QueueTable queues = new QueueTable(undoLog);
     final ClaimTable claims = new ClaimTable(undoLog, queues);
     final RebuildTable rebuilds = new RebuildTable(undoLog);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.spi.internal.RateLimitRecords;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.Status;
@@ -28,7 +29,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /** Implements {@link Distances}, the lag and progress queries, in memory. */
-final class MemoryDistances implements Distances, AuditRecords.Provider {
+final class MemoryDistances implements Distances, AuditRecords.Provider, RateLimitRecords.Provider {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -43,6 +44,11 @@ final class MemoryDistances implements Distances, AuditRecords.Provider {
     @Override
     public AuditRecords audits() {
         return audits;
+    }
+
+    @Override
+    public RateLimitRecords rateLimits() {
+        return new MemoryRateLimits(database, nodeConnection);
     }
 
     @Override

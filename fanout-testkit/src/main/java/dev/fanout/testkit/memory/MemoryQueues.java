@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.spi.internal.RateLimitRecords.Source;
+import dev.fanout.RateLimits.Target;
 import dev.fanout.Append.Content;
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.InstanceSpec;
@@ -140,6 +142,7 @@ final class MemoryQueues implements Queues {
             Optional<QueueTable.InstanceRow> row =
                     attached(queue).flatMap(attachment -> database.queues.find(queue, tenant, id));
             row.ifPresent(database.queues::remove);
+            row.ifPresent(removed -> database.rateLimits.remove(Target.ofInstance(queue, tenant, id), Source.OPERATOR));
             return row.isPresent();
         });
     }

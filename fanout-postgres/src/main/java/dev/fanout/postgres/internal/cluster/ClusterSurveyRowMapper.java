@@ -44,6 +44,7 @@ final class ClusterSurveyRowMapper {
     private final Set<Asked> asked = new HashSet<>();
     private final Set<String> requestedRebuilds = new HashSet<>();
     private Incarnation incarnation = new Incarnation(0, false);
+    private long rateLimitStamp;
     private final AtomicInteger highestIncarnation;
 
     ClusterSurveyRowMapper(AtomicInteger highestIncarnation) {
@@ -62,6 +63,7 @@ final class ClusterSurveyRowMapper {
             case "sealed" -> sealedSets.put(row.getInt("no"), sizes(row));
             case "barrier" -> barriers.put(row.getInt("no"), row.getInt("partition"));
             case "requested" -> requestedRebuilds.add(row.getString("name"));
+            case "rates" -> rateLimitStamp = row.getLong("value");
             case "rebuild" -> rebuilds.add(rebuild(row));
             case "incarnation" -> incarnation = incarnation(row);
             default -> heads.put(new StreamPartition(row.getInt("no"), row.getInt("partition")), row.getLong("value"));
@@ -189,5 +191,9 @@ final class ClusterSurveyRowMapper {
                 Duration.of(row.getLong("value"), ChronoUnit.MICROS),
                 publishesTo,
                 0);
+    }
+
+    long rateLimitStamp() {
+        return rateLimitStamp;
     }
 }

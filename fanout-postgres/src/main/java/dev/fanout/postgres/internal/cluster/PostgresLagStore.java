@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cluster;
 
+import dev.fanout.postgres.internal.ratelimit.PostgresRateLimits;
+import dev.fanout.spi.internal.RateLimitRecords;
 import dev.fanout.Inspector.TableSize;
 import dev.fanout.Status;
 import dev.fanout.postgres.internal.audit.AuditRows;
@@ -34,7 +36,7 @@ import java.util.OptionalLong;
 
 /** Reads lag and status from the public monitoring views, and stores the latest failures and reported problems. */
 public final class PostgresLagStore
-        implements Distances, TableSizes, DocumentOperations.Provider, AuditRecords.Provider {
+        implements Distances, TableSizes, DocumentOperations.Provider, AuditRecords.Provider, RateLimitRecords.Provider {
 
     private final StoreContext storeContext;
     private final PooledConnectionRunner connectionRunner;
@@ -51,6 +53,11 @@ public final class PostgresLagStore
     @Override
     public AuditRecords audits() {
         return new PostgresAuditRecords(storeContext);
+    }
+
+    @Override
+    public RateLimitRecords rateLimits() {
+        return new PostgresRateLimits(storeContext);
     }
 
     @Override

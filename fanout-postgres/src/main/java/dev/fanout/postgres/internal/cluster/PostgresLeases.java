@@ -116,6 +116,7 @@ public final class PostgresLeases implements Leases, NodeVersions, AutoCloseable
         while (rows.next()) {
             survey.add(rows);
         }
+        storeContext.rateLimitStamp().set(survey.rateLimitStamp());
         return survey.survey();
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.jdbc;
 
+import java.util.concurrent.atomic.AtomicLong;
 import dev.fanout.Codec;
 import dev.fanout.Settings;
 import dev.fanout.spi.Declaration;
@@ -33,6 +34,7 @@ public final class StoreContext {
 
     private final RelayPollTimes relayPollTimes = new RelayPollTimes();
     private final AtomicInteger highestIncarnation = new AtomicInteger();
+    private final AtomicLong rateLimitStamp = new AtomicLong();
     private volatile @Nullable Backend listenerBackend;
 
     /** Identifies a server process. Includes the start time, because pids are reused. */
@@ -59,6 +61,11 @@ public final class StoreContext {
 
     public PooledConnectionRunner connectionRunner() {
         return connectionRunner;
+    }
+
+    /** Returns the stamp of the rate limits as of the last survey. */
+    public AtomicLong rateLimitStamp() {
+        return rateLimitStamp;
     }
 
     public DatabaseGuard databaseGuard() {

@@ -178,7 +178,7 @@ public final class PostgresQueueInstances implements Queues {
             }
             try (PreparedStatement statement = connection.prepareStatement(statements.get("queue/remove-instance"))) {
                 Parameters.of(statement).add(lockedQueue.queue()).add(tenant).add(id);
-                return statement.executeUpdate() > 0;
+                return MultiResults.of(statement).any();
             }
         });
     }

@@ -53,6 +53,7 @@ record Migration(String version, String script, int checksum) {
         "V22__history_policies.sql",
         "V23__documents.sql",
         "V24__audits.sql",
+        "V25__rate_limits.sql",
     };
 
     static List<Migration> all() {

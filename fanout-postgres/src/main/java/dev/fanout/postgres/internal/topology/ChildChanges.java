@@ -34,8 +34,8 @@ final class ChildChanges {
     void rename(Connection connection, String child, String newName, List<Stored> all) throws SQLException {
         DeclarationChanges.checkNewName(child, newName, all, hasWork(connection, newName));
         List<String> generations = lockGenerations(connection, child);
-        execute(connection, "topology/clear-name", newName, newName, newName);
-        execute(connection, "topology/rename-queue-and-rebuild", newName, child, newName, child);
+        execute(connection, "topology/clear-name", newName, newName, newName, newName);
+        execute(connection, "topology/rename-queue-and-rebuild", newName, child, newName, child, newName, child);
         for (String generation : generations) {
             execute(connection, "topology/raise-tokens", generation);
         }

@@ -1,7 +1,8 @@
 -- Reads up to 1,000 reported problems that have not expired, errors first. Adds a warning while the history policies are not applied,
 -- because the owner of the retention lease is of a release without them and cannot report that itself.
+-- Likewise adds one while a node of a release without rate limits declares a limited child.
 -- Parameters: none
--- Reads: problem, node, stream (small); lease by primary key · Locks: nothing
+-- Reads: problem, node, stream, rate_limit (small); lease by primary key · Locks: nothing
 select p.kind, p.subject, p.severity, p.cause, p.remedy
   from ${schema}.problem p
  where p.expires_at > pg_catalog.clock_timestamp()
@@ -13,5 +14,13 @@ select 'history_not_pruned', 'retention', 'WARNING',
   join ${schema}.node n on n.id = l.node
  where l.resource = 'retention' and n.schema_version < 22
    and exists (select from ${schema}.stream s where s.history <> 'all')
+union all
+select 'rate_limit_ignored', l.child, 'WARNING',
+       'node ' || min(n.name) || ' declares the child, and its release does not apply rate limits',
+       'Upgrade or stop that node.'
+  from ${schema}.node n
+  join (select distinct r.child from ${schema}.rate_limit r) l on l.child = any (n.children)
+ where n.schema_version < 25
+ group by l.child
  order by severity, kind, subject
  limit 1000

@@ -1,13 +1,13 @@
 -- Reads, in one snapshot: all nodes, all leases ever taken, the head of every non-empty partition, all streams, all
 --   attached children, the incarnation, the partitions with requeue or discard requests, and the running rebuilds, so
 --   that a partition's owner knows at once whether to backfill it.
--- Also reads the children with a pending rebuild request.
+-- Also reads the children with a pending rebuild request, and the stamp of the rate limits.
 -- Repartitioned streams add the sizes of their sealed partition sets, and the barriers of their attachments.
 -- The row kinds share columns regardless of their names: a node has its lease length in `target`, in milliseconds, and
 -- a lease has in `flag` whether another process ended its ownership. A change is a former name, with the current one in
 -- `epoch`, or a child whose kind has changed, with `flag` set.
 -- Parameters: none
--- Reads: node, lease, stream, attachment, rebuild, rebuild_request, incarnation, erasure_counter (all small); log, one backward probe of
+-- Reads: node, lease, stream, attachment, rebuild, rebuild_request, incarnation, erasure_counter, rate_limit (all small); log, one backward probe of
 --   the primary key per partition; parked_entity by parked_entity_wish, which holds only open requests; queue_behind by
 --   queue_behind_asked, which holds only instances that are catching up · Locks: nothing
 -- MUST be one statement, so that a lease is never seen without its node, nor an attachment without the tokens raised
@@ -66,6 +66,8 @@ select 'incarnation', i.no, (select c.transactions from ${schema}.erasure_counte
        (i.system, i.timeline) <> (t.system, t.timeline) or ${schema}.is_reloaded()
   from (select n.no, n.system, n.timeline from ${schema}.incarnation n order by n.no desc limit 1) i
  cross join ${schema}.timeline() t
+union all
+select 'rates', null, (${include:rate-limit-stamp}), null, null, 0, null, null, false
 union all
 select 'asked', b.attachment, null, null, null, b.partition, null, null, false
   from (select distinct p.attachment, p.partition from ${schema}.parked_entity p where p.wish is not null

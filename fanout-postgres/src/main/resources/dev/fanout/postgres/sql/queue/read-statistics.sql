@@ -8,7 +8,8 @@
 --   at most the item limit per count, and as many rows of queue_behind and queue_instance; queue_block by queue_block_place · Locks: nothing
 -- The three searches cover all queues at once. If one reaches its limit, the first instances of each queue are examined too, so
 -- that a queue with many instances cannot hide a small one.
--- An instance counts as claimed until its last lease ends, and whenever a consumer last returned one of its items.
+-- An instance counts as claimed until its last lease ends, and whenever a consumer last returned one of its items
+-- or waited for its rate limit.
 with recursive request as materialized (
     select ?::integer as instances, ?::integer as items
 ), enqueued (instance, nth) as (
@@ -53,7 +54,10 @@ with recursive request as materialized (
     select i.queue, i.no, i.tenant, i.id, f.floor, d.held_at as died_at, d.cause,
            least(q.enqueued_at, h.enqueued_at) as oldest,
            case when least(q.enqueued_at, w.due_at, l.due_at) <= now()
-                then greatest(least(q.enqueued_at, w.due_at, l.due_at), f.until, l.due_at, h.held_at, d.held_at) end as unclaimed_since
+                then greatest(least(q.enqueued_at, w.due_at, l.due_at), f.until, l.due_at, h.held_at, d.held_at,
+                              (select s.throttled_until from ${schema}.rate_schedule s
+                                where s.child = (select a.name from attached a where a.no = i.queue) and s.scope = 'INSTANCE'
+                                  and s.tenant = i.tenant and s.instance = i.id)) end as unclaimed_since
       from (select f.instance from found f union select s.no from sampled s) n
      cross join lateral (select k.queue, k.no, k.tenant, k.id, k.removed_at from ${schema}.queue_instance k where k.no = n.instance limit 1) i
      cross join lateral (select k.floor, (select max(u.until) from unnest(k.until) u (until)) as until

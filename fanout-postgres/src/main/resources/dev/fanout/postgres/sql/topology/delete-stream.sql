@@ -1,10 +1,12 @@
 -- Deletes an empty stream with its detached children and their queues, which must have no instances. MUST follow lock-stream.sql
 -- in the same transaction.
 -- Parameters: 1 stream · 2 stream · 3 stream
--- Writes: attachment (small, full scan), queue, stream by primary key · Locks: those rows
+-- Writes: attachment (small, full scan), queue, rate_limit, stream by primary key · Locks: those rows
 with queues as (
     delete from ${schema}.queue q using ${schema}.attachment a where q.name = a.child and a.stream = ? and a.detached_at is not null
 ), children as (
-    delete from ${schema}.attachment a where ? in (a.stream, a.target) and a.detached_at is not null returning a.no
+    delete from ${schema}.attachment a where ? in (a.stream, a.target) and a.detached_at is not null returning a.no, a.child
+), limits as (
+    delete from ${schema}.rate_limit l using children c where l.child = c.child
 )
 delete from ${schema}.stream s where s.no = ? and (select count(*) from children) >= 0

@@ -194,4 +194,9 @@ final class Application implements AutoCloseable {
     public void close() {
         nodes.forEach(Fanout::close);
     }
+
+    /** Returns the current name of the child that each release renames. */
+    String renamedChild() {
+        return "all-" + release;
+    }
 }

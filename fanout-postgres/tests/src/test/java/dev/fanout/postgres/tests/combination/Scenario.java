@@ -63,6 +63,7 @@ final class Scenario implements AutoCloseable {
     final List<String> trace = new ArrayList<>();
 
     private final TestDatabase database;
+    private final boolean rateLimited;
     private final Random random;
     private final Primary primary = new Primary();
     private final Application application;
@@ -76,6 +77,7 @@ final class Scenario implements AutoCloseable {
 
     Scenario(TestDatabase database, long seed) {
         this.database = database;
+        this.rateLimited = seed % 2 == 0;
         this.random = new Random(new SplittableRandom(seed).nextLong());
         this.application = new Application(
                 database.pool(8),
@@ -89,6 +91,9 @@ final class Scenario implements AutoCloseable {
     void run() throws Exception {
         trace.add("history " + application.history);
         application.startRelease();
+        if (rateLimited) {
+            Rates.limit(fanout(), application.renamedChild());
+        }
         List<Operation> operations = new ArrayList<>(List.of(Operation.values()));
         for (int i = 0; i < EXTRA_OPERATIONS; i++) {
             operations.add(pick(List.of(Operation.values())));
@@ -105,6 +110,9 @@ final class Scenario implements AutoCloseable {
         trace.add("repairing");
         repair();
         awaitOracle();
+        if (rateLimited) {
+            Rates.assertKept(fanout(), application.renamedChild());
+        }
         trace.add("auditing");
         long pass = fanout().audits().run(Application.AUDITED);
         await("audit")

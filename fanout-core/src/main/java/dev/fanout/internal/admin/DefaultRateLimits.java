@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import dev.fanout.ChildSpec.Kind;
+import dev.fanout.Rate;
+import dev.fanout.RateLimits;
+import dev.fanout.UnknownChildException;
+import dev.fanout.internal.engine.Engine;
+import dev.fanout.spi.Attachments;
+import dev.fanout.spi.Attachments.Stored;
+import dev.fanout.spi.internal.RateLimitRecords;
+import dev.fanout.spi.internal.RateLimitRecords.Source;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+
+/** Implements {@link RateLimits}. */
+public final class DefaultRateLimits implements RateLimits {
+
+    private static final Comparator<Target> ORDER = Comparator.comparing(Target::child)
+            .thenComparing(Target::scope)
+            .thenComparing(Target::tenant)
+            .thenComparing(Target::instance);
+
+    private final Engine<?> engine;
+
+    public DefaultRateLimits(Engine<?> engine) {
+        this.engine = engine;
+    }
+
+    @Override
+    public List<Limit> list() {
+        return RateLimitRecords.of(engine.requireOpen().distances()).stream()
+                .flatMap(records -> records.list().stream())
+                .sorted(Comparator.comparing(Limit::target, ORDER))
+                .toList();
+    }
+
+    @Override
+    public void set(Target target, Rate rate) {
+        Objects.requireNonNull(rate, "rate");
+        boolean isQueue = find(target, false).attachment().kind().equals(Kind.QUEUE.name());
+        if (isQueue != (target.scope() == Scope.INSTANCE)) {
+            throw new IllegalArgumentException(target.child()
+                    + (isQueue
+                            ? " is a queue, whose limits apply to its instances; limit one instance, or each instance"
+                            : " is not a queue, so it has no instances; limit the child or its rebuild"));
+        }
+        if (!target.instance().isEmpty()
+                && engine.store()
+                        .claims()
+                        .line(target.child(), target.tenant(), target.instance())
+                        .isEmpty()) {
+            throw new IllegalArgumentException(target + " is not registered; check the tenant and the id");
+        }
+        records().put(target, Source.OPERATOR, rate);
+        engine.rateLimiter().refresh();
+    }
+
+    @Override
+    public boolean reset(Target target) {
+        find(target, true);
+        boolean removed = records().remove(target, Source.OPERATOR);
+        engine.rateLimiter().refresh();
+        return removed;
+    }
+
+    private Stored find(Target target, boolean mayBeDetached) {
+        String child = Objects.requireNonNull(target, "target").child();
+        List<Stored> candidates = engine.requireOpen().attachments().all().stream()
+                .filter(stored -> mayBeDetached || stored.state() != Attachments.State.DETACHED)
+                .toList();
+        return candidates.stream()
+                .filter(stored -> stored.attachment().child().equals(child))
+                .findFirst()
+                .orElseThrow(() -> new UnknownChildException(
+                        child,
+                        candidates.stream()
+                                .map(stored -> stored.attachment().child())
+                                .toList(),
+                        "that is attached: check the name"));
+    }
+
+    private RateLimitRecords records() {
+        return RateLimitRecords.of(engine.requireOpen().distances())
+                .orElseThrow(() -> new UnsupportedOperationException("this store has no rate limits"));
+    }
+}

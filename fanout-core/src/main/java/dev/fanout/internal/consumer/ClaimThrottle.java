@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.consumer;
+
+import dev.fanout.internal.ratelimit.RateLimiter;
+import dev.fanout.internal.ratelimit.TokenBucket;
+import dev.fanout.spi.Claims.Claim;
+import dev.fanout.spi.Claims.Line;
+import dev.fanout.spi.Platform;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+
+/**
+ * Applies the rate limits of a queue's instances to claims. It takes permits before it claims, so no item waits under a
+ * lease, and waiting counts no attempt. A limited instance is claimed from separately, because a claim has one limit for
+ * all its instances. Thread-safe.
+ */
+final class ClaimThrottle {
+
+    private final String queue;
+    private final RateLimiter limiter;
+    private final DepthMonitor depths;
+    private final Platform platform;
+    private final Consumer<Line> onPermits;
+    private final Set<Wake> wakes = ConcurrentHashMap.newKeySet();
+
+    /** Claims items of some instances in the store. */
+    @FunctionalInterface
+    interface StoreClaim {
+        List<Claim> claim(List<Long> instances, int most);
+    }
+
+    /** Includes the bucket, because a changed rate replaces it and needs another timer. */
+    private record Wake(Line line, TokenBucket bucket) {}
+
+    /** Creates the throttle of a queue. {@code onPermits} receives a skipped instance when it has permits again. */
+    ClaimThrottle(String queue, RateLimiter limiter, DepthMonitor depths, Platform platform, Consumer<Line> onPermits) {
+        this.queue = queue;
+        this.limiter = limiter;
+        this.depths = depths;
+        this.platform = platform;
+        this.onPermits = onPermits;
+    }
+
+    /** Claims up to {@code most} items from the instances in turn, and skips those that have no permits. */
+    List<Claim> claim(List<Line> lines, int most, StoreClaim store) {
+        limiter.refreshIfStale();
+        if (!limiter.isLimited(queue)) {
+            return store.claim(numbers(lines), most);
+        }
+        Map<Line, TokenBucket> buckets = new HashMap<>();
+        for (Line line : lines) {
+            TokenBucket bucket = limiter.instanceBucket(queue, line.tenant(), line.id());
+            if (bucket != null) {
+                buckets.put(line, bucket);
+            }
+        }
+        List<Line> candidates = withoutEmpty(lines, buckets);
+        List<Claim> claimed = new ArrayList<>();
+        try {
+            for (int from = 0, to; from < candidates.size() && claimed.size() < most; from = to) {
+                TokenBucket bucket = buckets.get(candidates.get(from));
+                to = from + 1;
+                while (bucket == null && to < candidates.size() && !buckets.containsKey(candidates.get(to))) {
+                    to++;
+                }
+                int wanted = most - claimed.size();
+                claimed.addAll(
+                        bucket == null
+                                ? store.claim(numbers(candidates.subList(from, to)), wanted)
+                                : claimLimited(candidates.get(from), bucket, wanted, store));
+            }
+        } catch (RuntimeException failure) {
+            if (claimed.isEmpty()) {
+                throw failure;
+            }
+            // Deliver what is claimed. The next claim hits the failure again.
+        }
+        return claimed;
+    }
+
+    /** Drops the empty instances that would make a reservation. They would show as throttled, and waste the permits. */
+    private List<Line> withoutEmpty(List<Line> lines, Map<Line, TokenBucket> buckets) {
+        List<Line> reserving = lines.stream()
+                .filter(line -> {
+                    TokenBucket bucket = buckets.get(line);
+                    return bucket != null && bucket.needsReservation();
+                })
+                .toList();
+        Set<Line> checked = Set.copyOf(reserving);
+        Set<Line> withItems = Set.copyOf(depths.deeperThan(reserving, line -> 0));
+        return lines.stream()
+                .filter(line -> !checked.contains(line) || withItems.contains(line))
+                .toList();
+    }
+
+    private List<Claim> claimLimited(Line line, TokenBucket bucket, int wanted, StoreClaim store) {
+        int permits = bucket.take(wanted);
+        if (permits == 0) {
+            wakeLater(new Wake(line, bucket), bucket.waitTime());
+            return List.of();
+        }
+        List<Claim> claimed = List.of();
+        try {
+            claimed = store.claim(List.of(line.no()), permits);
+            return claimed;
+        } finally {
+            bucket.settle(permits, claimed.size());
+        }
+    }
+
+    private void wakeLater(Wake wake, Duration wait) {
+        if (!wakes.add(wake)) {
+            return;
+        }
+        try {
+            platform.schedule(wait, () -> {
+                wakes.remove(wake);
+                onPermits.accept(wake.line());
+            });
+        } catch (RejectedExecutionException shutDown) {
+            // The engine is closed, so no consumer waits.
+        }
+    }
+
+    private static List<Long> numbers(List<Line> lines) {
+        return lines.stream().map(Line::no).toList();
+    }
+}

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.ratelimit;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.Rate;
+import dev.fanout.RateLimits.Limit;
+import dev.fanout.RateLimits.Target;
+import dev.fanout.Settings;
+import dev.fanout.StartRefusedException;
+import dev.fanout.internal.topology.ChildRegistry;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Leases.Node;
+import dev.fanout.spi.Platform;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.RateLimitRecords;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Caches the rate limits, and holds this process's {@link TokenBucket} for each. A node learns of changes from its
+ * survey, at no further cost. A process that only consumes a queue polls for them. Thread-safe.
+ */
+public final class RateLimiter {
+
+    private final @Nullable RateLimitRecords records;
+    private final ChildRegistry<?> childRegistry;
+    private final Platform platform;
+    private final long maxAge;
+    private final Map<Target, TokenBucket> buckets = new ConcurrentHashMap<>();
+
+    private volatile Snapshot snapshot;
+    private volatile long checkedAt;
+    private volatile long evictedAt;
+    private volatile boolean hasHadLimits;
+
+    /**
+     * The limits as of one stamp and one set of declarations.
+     *
+     * @param rates the stored rates, and those that this process declares and no node has stored yet
+     * @param limited the children that have any limit
+     */
+    private record Snapshot(
+            long stamp, Object declarations, List<Limit> stored, Map<Target, Rate> rates, Set<String> limited) {}
+
+    /**
+     * Creates a limiter that knows only this process's declarations.
+     *
+     * @throws StartRefusedException if a child declares a rate, and the store does not support rate limits
+     */
+    public RateLimiter(Store<?> store, ChildRegistry<?> childRegistry, Settings settings) {
+        this.records = RateLimitRecords.of(store.distances()).orElse(null);
+        this.childRegistry = childRegistry;
+        this.platform = store.platform();
+        this.maxAge = 2 * settings.reconcileInterval().toNanos();
+        this.evictedAt = platform.nanoTime();
+        this.checkedAt = evictedAt - maxAge;
+        childRegistry.all().forEach(this::checkSupported);
+        this.snapshot = snapshot(0, List.of());
+    }
+
+    /** Refuses a child with a rate that the store would ignore. */
+    public void checkSupported(ChildSpec<?> child) {
+        if (records == null && !child.rates().isEmpty()) {
+            throw new StartRefusedException(
+                    "child '" + child.name() + "' declares a rate, but this store has no rate limits; remove the rate");
+        }
+    }
+
+    /** Returns whether a child has any limit. */
+    public boolean isLimited(String child) {
+        return snapshot.limited().contains(child);
+    }
+
+    /** Returns the bucket for a child's deliveries or those of its rebuild, or null if they have no limit. */
+    public @Nullable TokenBucket childBucket(String child, boolean rebuilding) {
+        if (!isLimited(child)) {
+            return null;
+        }
+        Map<Target, Rate> rates = snapshot.rates();
+        Target target = rebuilding && rates.containsKey(Target.ofRebuild(child)) ? Target.ofRebuild(child) : Target.ofChild(child);
+        return bucket(target, rates.get(target));
+    }
+
+    /** Returns the bucket of a queue instance, or null if it has no limit. */
+    public @Nullable TokenBucket instanceBucket(String queue, String tenant, String id) {
+        Map<Target, Rate> rates = snapshot.rates();
+        Target target = Target.ofInstance(queue, tenant, id);
+        return bucket(target, rates.get(rates.containsKey(target) ? target : Target.ofEachInstance(queue)));
+    }
+
+    private @Nullable TokenBucket bucket(Target target, @Nullable Rate rate) {
+        return rate == null
+                ? null
+                : buckets.compute(
+                        target,
+                        (key, known) -> known != null && known.rate().equals(rate)
+                                ? known
+                                : new TokenBucket(key, rate, Objects.requireNonNull(records), platform));
+    }
+
+    /** Applies changed limits, and stores this node's declarations. MUST run before the node starts a worker. */
+    public void onSurvey(Layout layout, List<Node> alive, boolean stopping) {
+        if (records != null) {
+            update(records, records.surveyedStamp());
+            if (!stopping
+                    && !snapshot.limited().isEmpty()
+                    && DeclaredRates.store(childRegistry.all(), snapshot.stored(), layout, alive, records)) {
+                refresh();
+            }
+        }
+    }
+
+    /** Reads the limits, unless a survey or an earlier call has recently done so. */
+    public void refreshIfStale() {
+        if (platform.nanoTime() - checkedAt >= maxAge) {
+            refresh();
+        }
+    }
+
+    /** Reads the limits if they have changed. */
+    public void refresh() {
+        if (records != null) {
+            update(records, records.stamp());
+        }
+    }
+
+    /** Concurrent calls can leave an older snapshot, whose stamp then makes the next call read again. */
+    @SuppressWarnings("ReferenceEquality") // the registry replaces its list on each change
+    private void update(RateLimitRecords from, long stamp) {
+        Snapshot known = snapshot;
+        if (stamp != known.stamp() || known.declarations() != childRegistry.all()) {
+            snapshot = snapshot(stamp, stamp == 0 ? List.of() : from.list());
+        }
+        if (stamp != 0) {
+            hasHadLimits = true;
+        }
+        long now = platform.nanoTime();
+        checkedAt = now;
+        if (now - evictedAt > 30 * maxAge) {
+            evictedAt = now;
+            buckets.values().removeIf(TokenBucket::isUnused);
+        }
+    }
+
+    private Snapshot snapshot(long stamp, List<Limit> stored) {
+        List<? extends ChildSpec<?>> declared = childRegistry.all();
+        Map<Target, Rate> rates = new HashMap<>();
+        declared.forEach(child -> rates.putAll(child.rates()));
+        stored.forEach(limit -> rates.put(limit.target(), limit.rate()));
+        return new Snapshot(
+                stamp,
+                declared,
+                stored,
+                rates,
+                rates.keySet().stream().map(Target::child).collect(Collectors.toSet()));
+    }
+
+    /** Deletes the schedules that are no longer used. */
+    public void sweep() {
+        if (records != null && hasHadLimits) {
+            records.sweep();
+        }
+    }
+}

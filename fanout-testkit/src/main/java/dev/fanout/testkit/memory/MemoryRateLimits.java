@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.memory;
+
+import dev.fanout.Rate;
+import dev.fanout.RateLimits.Limit;
+import dev.fanout.RateLimits.Target;
+import dev.fanout.spi.internal.RateLimitRecords;
+import java.time.Duration;
+import java.util.List;
+
+/** One process's access to the {@link RateLimitTable}. */
+final class MemoryRateLimits implements RateLimitRecords {
+
+    private final MemoryDatabase database;
+    private final NodeConnection nodeConnection;
+
+    MemoryRateLimits(MemoryDatabase database, NodeConnection nodeConnection) {
+        this.database = database;
+        this.nodeConnection = nodeConnection;
+    }
+
+    @Override
+    public long stamp() {
+        return nodeConnection.read(this::surveyedStamp);
+    }
+
+    /** Returns the current stamp, which costs nothing here. */
+    @Override
+    public long surveyedStamp() {
+        synchronized (database) {
+            return database.rateLimits.stamp(database.layout);
+        }
+    }
+
+    @Override
+    public List<Limit> list() {
+        return nodeConnection.read(() -> database.rateLimits.list(database.layout.layout(), database.clock.instant()));
+    }
+
+    @Override
+    public void put(Target target, Source source, Rate rate) {
+        nodeConnection.write(() -> {
+            database.rateLimits.put(target, source, rate);
+            return true;
+        });
+    }
+
+    @Override
+    public boolean remove(Target target, Source source) {
+        return nodeConnection.write(() -> database.rateLimits.remove(target, source));
+    }
+
+    @Override
+    public Duration reserve(Target target, Rate rate, int permits) {
+        return nodeConnection.writeAsync(
+                () -> database.rateLimits.reserve(target, rate, permits, database.clock.instant()));
+    }
+
+    @Override
+    public void sweep() {
+        nodeConnection.writeAsync(() -> {
+            database.rateLimits.sweep(database.clock.instant());
+            return true;
+        });
+    }
+}
