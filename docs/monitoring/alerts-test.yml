@@ -90,6 +90,25 @@ tests:
               description: Run fanout status. Raise the child's concurrency if it is too slow.
       - {alertname: FanoutLagHigh, eval_time: 90m, exp_alerts: *a0}
 
+  - name: FanoutThrottled replaces FanoutLagHigh, fires after an hour, and stays firing
+    interval: 1m
+    input_series:
+      - series: fanout_lag_messages{job="shop", instance="a", child="partner"}
+        values: 0x9 20000x190
+      - series: fanout_throttled{job="shop", instance="a", child="partner"}
+        values: 0x9 1x190
+    alert_rule_test:
+      - {alertname: FanoutLagHigh, eval_time: 30m}
+      - {alertname: FanoutThrottled, eval_time: 30m}
+      - alertname: FanoutThrottled
+        eval_time: 80m
+        exp_alerts: &throttled
+          - exp_labels: {job: "shop", child: "partner", severity: "warning"}
+            exp_annotations:
+              summary: "partner has been at its rate limit for an hour"
+              description: Run fanout status. If the backlog is too large, raise the limit with fanout rate set.
+      - {alertname: FanoutThrottled, eval_time: 180m, exp_alerts: *throttled}
+
   - name: FanoutLagNotDraining is quiet when healthy, fires, and stays firing
     interval: 1m
     input_series:

@@ -4,7 +4,9 @@ groups:
   - name: fanout
     rules:
       - alert: FanoutLagHigh
-        expr: sum by (job, child) (max by (job, child, partition) (fanout_lag_messages)) > 10000
+        expr: >-
+          sum by (job, child) (max by (job, child, partition) (fanout_lag_messages)) > 10000
+          unless on (job, child) max by (job, child) (fanout_throttled) > 0
         for: 5m
         labels:
           severity: warning
@@ -23,6 +25,16 @@ groups:
         annotations:
           summary: "{{ $labels.child }} is late and not catching up"
           description: Run fanout status. The child is paused, blocked or too slow, or no live node declares it.
+
+      # Exclude a child that is meant to work off large backlogs slowly.
+      - alert: FanoutThrottled
+        expr: max by (job, child) (fanout_throttled) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.child }} has been at its rate limit for an hour"
+          description: Run fanout status. If the backlog is too large, raise the limit with fanout rate set.
 
       - alert: FanoutOutboxNotDraining
         expr: max by (job, lane) (fanout_outbox_stuck) > 0 unless on (job) fanout_no_nodes > 0

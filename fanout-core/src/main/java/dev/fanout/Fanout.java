@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
-import dev.fanout.internal.admin.DefaultRateLimits;
 import dev.fanout.internal.admin.AppliedAwaiter;
 import dev.fanout.internal.admin.DefaultAudits;
 import dev.fanout.internal.admin.DefaultChildren;
 import dev.fanout.internal.admin.DefaultInspector;
 import dev.fanout.internal.admin.DefaultQueue;
+import dev.fanout.internal.admin.DefaultRateLimits;
 import dev.fanout.internal.admin.DefaultRebuilds;
 import dev.fanout.internal.admin.DefaultRepartition;
 import dev.fanout.internal.admin.EntityHistoryReader;

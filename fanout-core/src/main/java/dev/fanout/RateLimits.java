@@ -45,7 +45,8 @@ public interface RateLimits {
             Objects.requireNonNull(scope, "scope");
             if (!tenant.isEmpty() || !instance.isEmpty()) {
                 if (scope != Scope.INSTANCE) {
-                    throw new IllegalArgumentException("a limit with the scope " + scope + " has no tenant or instance");
+                    throw new IllegalArgumentException(
+                            "a limit with the scope " + scope + " has no tenant or instance");
                 }
                 InstanceSpec.of(tenant, instance);
             }
@@ -99,11 +100,14 @@ public interface RateLimits {
             return switch (scope) {
                 case CHILD -> child;
                 case REBUILD -> "the rebuild of " + child;
-                case INSTANCE -> instance.isEmpty()
-                        ? "each instance of " + child
-                        : "instance " + Texts.quoted(instance)
-                                + (tenant.equals(EntityRef.DEFAULT_TENANT) ? "" : " of tenant " + Texts.quoted(tenant))
-                                + " of " + child;
+                case INSTANCE ->
+                    instance.isEmpty()
+                            ? "each instance of " + child
+                            : "instance " + Texts.quoted(instance)
+                                    + (tenant.equals(EntityRef.DEFAULT_TENANT)
+                                            ? ""
+                                            : " of tenant " + Texts.quoted(tenant))
+                                    + " of " + child;
             };
         }
     }

@@ -4,6 +4,7 @@ package dev.fanout.micrometer;
 import dev.fanout.Audits;
 import dev.fanout.Inspector;
 import dev.fanout.Queue;
+import dev.fanout.RateLimits.Limit;
 import dev.fanout.Status;
 import io.micrometer.core.instrument.Counter;
 import java.util.HashSet;
@@ -33,6 +34,8 @@ final class EngineMeters {
     private final TableMeters tables;
     private final AuditMeters audits;
     private final QueueMeters queues;
+    private final RateLimitMeters rates;
+    private final Supplier<List<Limit>> rateLimits;
     private final Supplier<Inspector> inspector;
     private final Map<LeaseChange, Counter> leaseChanges;
     private final Map<Integer, LaneMeters> lanes = new ConcurrentHashMap<>();
@@ -43,6 +46,7 @@ final class EngineMeters {
 
     private boolean closed;
     private volatile boolean listenDown;
+    private volatile Set<String> throttled = Set.of();
     private volatile List<Status.Problem> problems = List.of();
     private volatile List<Status.Problem> diagnosed = List.of();
 
@@ -50,7 +54,10 @@ final class EngineMeters {
             StatusPoller poller,
             MeterGroup group,
             Supplier<Inspector> inspector,
-            Supplier<List<Audits.Summary>> summaries) {
+            Supplier<List<Audits.Summary>> summaries,
+            Supplier<List<Limit>> rateLimits) {
+        this.rateLimits = rateLimits;
+        this.rates = new RateLimitMeters(group, poller::isFresh);
         this.audits = new AuditMeters(summaries, group, poller::isFresh);
         this.tables = new TableMeters(() -> inspector.get().tableSizes(), group, poller::isFresh);
         this.queues = new QueueMeters(group, poller::isFresh);
@@ -82,7 +89,7 @@ final class EngineMeters {
             tables.refresh();
             audits.refresh();
             // A failure MUST fail the whole refresh. Otherwise alerts would end, and no other would start.
-            update(status, inspector.get().problems(status), inspector.get().queues());
+            update(status, inspector.get().problems(status), inspector.get().queues(), rateLimits.get());
         });
     }
 
@@ -95,6 +102,7 @@ final class EngineMeters {
             tables.remove();
             audits.remove();
             queues.update(List.of());
+            rates.update(List.of());
             group.remove();
         }
     }
@@ -130,12 +138,18 @@ final class EngineMeters {
         return children.computeIfAbsent(name, this::registerChild);
     }
 
-    private synchronized void update(Status status, List<Status.Problem> found, List<Queue.Statistics> statistics) {
+    private synchronized void update(
+            Status status, List<Status.Problem> found, List<Queue.Statistics> statistics, List<Limit> limits) {
         if (!closed) {
             listenDown = status.deaf();
             problems = status.problems();
             diagnosed = found;
             queues.update(statistics);
+            rates.update(limits);
+            throttled = limits.stream()
+                    .filter(Limit::throttled)
+                    .map(limit -> limit.target().child())
+                    .collect(Collectors.toSet());
             updateLanes(status.lanes());
             updateChildren(status.allChildren().stream().collect(Collectors.groupingBy(Status.Child::child)));
         }
@@ -175,6 +189,10 @@ final class EngineMeters {
                 "fanout.retention.near",
                 "1 if retention is about to remove events that the child has not read",
                 () -> Math.min(1, diagnosed("retention_near", name)));
+        child.gauge(
+                "fanout.throttled",
+                "1 if the child, its rebuild or one of its instances waits for a rate limit",
+                () -> throttled(name));
         return new ChildMeters(child, poller::isFresh);
     }
 
@@ -198,6 +216,14 @@ final class EngineMeters {
         return (double) problems.stream()
                 .filter(problem -> problem.severity() == severity)
                 .count();
+    }
+
+    /** A new generation such as {@code search@2} has the limits of its child. */
+    private double throttled(String child) {
+        if (!poller.isFresh()) {
+            return Double.NaN;
+        }
+        return throttled.contains(child.replaceFirst("@.*", "")) ? 1 : 0;
     }
 
     private double listenDown() {

@@ -81,7 +81,8 @@ public final class FanoutMetrics implements AutoCloseable {
                 new StatusPoller(fanout::status, refreshInterval),
                 new MeterGroup(registry, tags),
                 fanout::inspect,
-                () -> fanout.audits().list());
+                () -> fanout.audits().list(),
+                () -> fanout.rateLimits().list());
         listener.recordTo(meters);
         meters.start();
     }

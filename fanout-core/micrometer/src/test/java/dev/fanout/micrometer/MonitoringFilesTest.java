@@ -10,6 +10,7 @@ import dev.fanout.AuditedStore;
 import dev.fanout.Fanout;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
+import dev.fanout.Rate;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -117,6 +118,7 @@ class MonitoringFilesTest {
                                 "view",
                                 c -> c.of("orders")
                                         .latestOnly()
+                                        .rate(Rate.perHour(1))
                                         .audit(Audit.defaults().store(empty))
                                         .projection(event -> Outcome.applied()))
                         .addListener(metrics.listener())
@@ -125,12 +127,15 @@ class MonitoringFilesTest {
             fanout.start();
             fanout.queue("work").register(InstanceSpec.of("worker"));
             fanout.inTransaction(tx -> fanout.append(tx, Append.to("order", "1").event("placed", Map.of())));
+            fanout.inTransaction(tx -> fanout.append(tx, Append.to("order", "2").event("placed", Map.of())));
             return await().atMost(Duration.ofSeconds(60))
                     .until(
                             registry::scrape,
                             text -> text.contains("fanout_queue_depth")
-                                    && text.contains("fanout_queue_items{child=\"work\"} 1.0")
+                                    && text.contains("fanout_queue_items{child=\"work\"} 2.0")
                                     && text.contains("fanout_lag_messages")
+                                    && text.contains("fanout_rate_limit{child=\"view\",scope=\"child\"} 2.7")
+                                    && text.contains("fanout_throttled{child=\"view\"} 1.0")
                                     && text.contains("fanout_audit_findings"));
         }
     }

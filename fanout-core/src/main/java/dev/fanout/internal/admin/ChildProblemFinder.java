@@ -7,11 +7,9 @@ import static dev.fanout.internal.admin.ProblemText.count;
 import static dev.fanout.internal.admin.ProblemText.duration;
 import static dev.fanout.internal.runtime.FailureText.firstLine;
 
-import org.jspecify.annotations.Nullable;
-import dev.fanout.RateLimits;
-import dev.fanout.internal.ratelimit.ThrottledChildren;
 import dev.fanout.ChildSpec;
 import dev.fanout.ParkedEntity;
+import dev.fanout.RateLimits;
 import dev.fanout.Rebuild;
 import dev.fanout.Status;
 import dev.fanout.Status.Lag;
@@ -19,6 +17,7 @@ import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
 import dev.fanout.Status.State;
 import dev.fanout.internal.lag.HandlerOutageStatusStore;
+import dev.fanout.internal.ratelimit.ThrottledChildren;
 import dev.fanout.internal.rebuild.RebuildCoordinator;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Leases.Node;
@@ -31,6 +30,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Explains the status of children. It queries the store only for a child that is late, is rebuilt or has parked events. */
 final class ChildProblemFinder {
@@ -164,7 +164,8 @@ final class ChildProblemFinder {
                     : Optional.of(child.delayed(
                             "store_down", "is failing", failure.get(), "Fix the cause; delivery resumes by itself."));
         }
-        Optional<RateLimits.Limit> limit = child.lag().state() == State.BURST ? throttlingLimit(child) : Optional.empty();
+        Optional<RateLimits.Limit> limit =
+                child.lag().state() == State.BURST ? throttlingLimit(child) : Optional.empty();
         if (limit.isPresent()) {
             RateLimits.Target target = limit.get().target();
             return Optional.of(child.delayed(
@@ -172,7 +173,8 @@ final class ChildProblemFinder {
                     "is throttled to " + limit.get().rate(),
                     "events wait for the rate limit of " + target,
                     "No action is needed while the lag is acceptable. To raise the limit, run `fanout rate set "
-                            + target.child() + " RATE" + (target.scope() == RateLimits.Scope.REBUILD ? " --rebuild" : "")
+                            + target.child() + " RATE"
+                            + (target.scope() == RateLimits.Scope.REBUILD ? " --rebuild" : "")
                             + "`."));
         }
         return switch (child.lag().state()) {
@@ -227,9 +229,10 @@ final class ChildProblemFinder {
                                 + obstacle.map(found -> "; " + found.cause()).orElse(""),
                         (child.attachment().paused()
                                         ? "Run `fanout resume " + child.name() + "`"
-                                        : obstacle.filter(found -> found.kind().equals("throttled")).isPresent()
-                                        ? "Raise the limit with `fanout rate set`"
-                                        : "Let the child catch up")
+                                        : obstacle.filter(found -> found.kind().equals("throttled"))
+                                                        .isPresent()
+                                                ? "Raise the limit with `fanout rate set`"
+                                                : "Let the child catch up")
                                 + ", or declare a longer retention(..) for the stream and restart a node."));
     }
 

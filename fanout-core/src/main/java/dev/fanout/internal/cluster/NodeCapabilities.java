@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cluster;
 
-import dev.fanout.internal.ratelimit.DeclaredRates;
 import dev.fanout.ChildSpec;
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Rebuild;
+import dev.fanout.internal.ratelimit.DeclaredRates;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.DeclaredFilter;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.consumer;
 
-import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.Consumer;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.FanoutListener;
 import dev.fanout.Settings;
 import dev.fanout.internal.lag.HandlerOutageStatusStore;
 import dev.fanout.internal.log.QueueItemEventCache;
+import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.WarningThrottle;
@@ -53,7 +53,7 @@ public final class ConsumerManager {
     public ConsumerManager(
             Store<?> store,
             Settings settings,
- RateLimiter rateLimiter,
+            RateLimiter rateLimiter,
             FanoutListener listener,
             Duration starvedAfter,
             WarningThrottle warnings,
@@ -79,7 +79,8 @@ public final class ConsumerManager {
     }
 
     private ItemClaimer open(String queue) {
-        return new ItemClaimer(queue, store.claims(), settings, platform, itemEventCache, depthMonitor(queue), rateLimiter);
+        return new ItemClaimer(
+                queue, store.claims(), settings, platform, itemEventCache, depthMonitor(queue), rateLimiter);
     }
 
     private DepthMonitor depthMonitor(String queue) {

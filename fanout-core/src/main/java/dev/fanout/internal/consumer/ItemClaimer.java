@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.consumer;
 
-import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.Event;
 import dev.fanout.FanoutException;
@@ -12,6 +11,7 @@ import dev.fanout.Settings;
 import dev.fanout.internal.consumer.RoundRobinInstanceSelector.ClaimMode;
 import dev.fanout.internal.log.QueueItemEventCache;
 import dev.fanout.internal.log.QueueItemEventCache.Found;
+import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.spi.Claims;
 import dev.fanout.spi.Claims.Claim;
@@ -71,7 +71,8 @@ public final class ItemClaimer {
             Settings settings,
             Platform platform,
             QueueItemEventCache itemEventCache,
-            DepthMonitor depths, RateLimiter rateLimiter) {
+            DepthMonitor depths,
+            RateLimiter rateLimiter) {
         this.queue = queue;
         this.claims = claims;
         this.settings = settings;
@@ -133,9 +134,12 @@ public final class ItemClaimer {
         long readIn = instancesGeneration;
         List<Claim> got = List.of();
         try {
-            got = throttle.claim(lines, most, (numbers, permitted) -> mode == ClaimMode.SINGLE
-                    ? claims.claim(numbers, permitted, lease, settings.attempts())
-                    : claims.claimPlain(numbers, permitted, lease));
+            got = throttle.claim(
+                    lines,
+                    most,
+                    (numbers, permitted) -> mode == ClaimMode.SINGLE
+                            ? claims.claim(numbers, permitted, lease, settings.attempts())
+                            : claims.claimPlain(numbers, permitted, lease));
         } finally {
             instanceSelector.claimed(lines, got, got.size() == most, mode);
         }

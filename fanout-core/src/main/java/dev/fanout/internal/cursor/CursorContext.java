@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cursor;
 
-import dev.fanout.internal.ratelimit.RateLimiter;
-import org.jspecify.annotations.Nullable;
 import dev.fanout.FanoutListener;
 import dev.fanout.Settings;
 import dev.fanout.internal.await.WaiterRegistry;
 import dev.fanout.internal.lag.PartitionFailureBuffer;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.MemoryBudget;
+import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.spi.Platform;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The collaborators that all cursors of a node share.
@@ -56,7 +56,7 @@ public record CursorContext(
                 unknownEventHandler,
                 platform,
                 new AtomicLong(),
- null);
+                null);
     }
 
     /** Returns a copy with another cache and other settings. */
@@ -72,6 +72,6 @@ public record CursorContext(
                 unknownEventHandler,
                 platform,
                 erasures,
- rateLimiter);
+                rateLimiter);
     }
 }

@@ -113,8 +113,9 @@ final class CursorThrottle {
         }
         boolean cut = taken < plan.due().size();
         // Retries come last in a step, so under a backlog they would never get a permit. They get every second step.
-        List<Due> retries =
-                plan.due().stream().filter(one -> failing.contains(one.entityNo())).toList();
+        List<Due> retries = plan.due().stream()
+                .filter(one -> failing.contains(one.entityNo()))
+                .toList();
         retriesFirst = cut && !retriesFirst && !retries.isEmpty();
         Iterator<List<Due>> source = retriesFirst ? List.of(retries).iterator() : chunks;
         return new Iterator<>() {
@@ -167,7 +168,8 @@ final class CursorThrottle {
         if (taken > 0 && bucket != null) {
             // A child stream has no projection.
             bucket.settle(
-                    taken, spec.kind() == ChildSpec.Kind.STREAM ? taken : (int) (invoker.eventsPassed() - passedBefore));
+                    taken,
+                    spec.kind() == ChildSpec.Kind.STREAM ? taken : (int) (invoker.eventsPassed() - passedBefore));
         }
         taken = 0;
     }

@@ -176,7 +176,13 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
                 childRuntime.rejectionGuard());
         MemoryBudget memoryBudget = cursorContext.memoryBudget();
         this.batchSizer = new BatchSizer(memoryBudget, FIRST_BATCH);
-        this.throttle = new CursorThrottle(cursorContext.rateLimiter(), attachment, cursorStoreAccess.source(), childRuntime.spec(), projectionInvoker, batchSizer);
+        this.throttle = new CursorThrottle(
+                cursorContext.rateLimiter(),
+                attachment,
+                cursorStoreAccess.source(),
+                childRuntime.spec(),
+                projectionInvoker,
+                batchSizer);
         this.parkedRedelivery = new ParkedRedelivery<>(
                 attachment,
                 partition.partition(),
@@ -185,7 +191,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
                 childFilterRunner,
                 batchDelivery,
                 new BatchSizer(memoryBudget, FIRST_PAGE),
- throttle,
+                throttle,
                 platform,
                 cursorState,
                 this::onCheckpoint);
@@ -302,7 +308,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
                 return redeliverParked();
             }
             return processBatch()
- .orSooner(throttle.nextStep())
+                    .orSooner(throttle.nextStep())
                     .orSooner(checkpointScheduler.nextStep())
                     .orSooner(batchDelivery.runBackgroundWork())
                     .orSooner(redeliveryTimeSlicer.isRequested() ? NextStep.NOW : NextStep.ON_SIGNAL);
@@ -456,7 +462,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
                 plannedBatch.checkpointBuilder(),
                 retryTracker,
                 () -> leaseGuard.holds(lease),
- throttle,
+                throttle,
                 platform);
         attempt.run();
         return attempt;

@@ -77,7 +77,7 @@ final class ParkedRedelivery<T> {
             ChildFilterRunner childFilterRunner,
             BatchDelivery<T> batchDelivery,
             BatchSizer batchSizer,
- CursorThrottle throttle,
+            CursorThrottle throttle,
             Platform platform,
             CursorState<T> cursorState,
             BiConsumer<Advance, List<LogRecord>> written) {
@@ -144,7 +144,9 @@ final class ParkedRedelivery<T> {
             return PageResult.DONE;
         }
         try {
-            return childRuntime.latestOnly() ? deliverNewest(request, events) : deliver(request, events.subList(0, permitted));
+            return childRuntime.latestOnly()
+                    ? deliverNewest(request, events)
+                    : deliver(request, events.subList(0, permitted));
         } finally {
             throttle.release();
         }

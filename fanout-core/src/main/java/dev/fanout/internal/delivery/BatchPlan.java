@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.delivery;
 
-import java.util.Collections;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.spi.Cursors.Aside;
@@ -11,6 +10,7 @@ import dev.fanout.spi.LogRecord;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;

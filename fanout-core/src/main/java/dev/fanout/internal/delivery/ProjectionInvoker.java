@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.delivery;
 
-import java.util.concurrent.atomic.AtomicLong;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.internal.runtime.CallWatchdog;
@@ -9,6 +8,7 @@ import dev.fanout.internal.runtime.HangListener;
 import dev.fanout.spi.Platform;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**

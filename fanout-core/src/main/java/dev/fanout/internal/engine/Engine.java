@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.engine;
 
-import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.Append;
 import dev.fanout.ClosedException;
 import dev.fanout.FanoutListener;
@@ -18,6 +17,7 @@ import dev.fanout.internal.consumer.DeclaredInstances;
 import dev.fanout.internal.lag.HandlerOutageStatusStore;
 import dev.fanout.internal.lag.LagMonitor;
 import dev.fanout.internal.lag.SilentNodeFinder;
+import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.DatabaseOutageTracker;
@@ -135,7 +135,7 @@ public final class Engine<T> {
         this.consumerManager = new ConsumerManager(
                 store,
                 engineConfig.settings(),
- rateLimiter,
+                rateLimiter,
                 listener,
                 engineConfig.lagLimits().late(),
                 engineConfig.warnings(),
@@ -278,7 +278,7 @@ public final class Engine<T> {
                     nodeCapabilities,
                     filterRollout,
                     delayRollout,
- rateLimiter,
+                    rateLimiter,
                     declaredInstances,
                     layout,
                     databaseOutageTracker,

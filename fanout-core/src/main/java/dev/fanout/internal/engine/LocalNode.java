@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.engine;
 
-import java.util.concurrent.atomic.AtomicLong;
-import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.ChildSpec;
 import dev.fanout.FanoutListener;
 import dev.fanout.FanoutListener.WakeSource;
@@ -23,6 +21,7 @@ import dev.fanout.internal.consumer.DeclaredInstances;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.lag.LagMonitor;
 import dev.fanout.internal.log.LogCache;
+import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.internal.rebuild.RebuildWorkerFactory;
 import dev.fanout.internal.relay.RelayWorker;
 import dev.fanout.internal.runtime.AsyncCalls;
@@ -44,6 +43,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Supervises this process's part of the cluster. Runs the heartbeat and the reconciler, and passes each {@link
@@ -83,7 +83,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
             NodeCapabilities nodeCapabilities,
             FilterRollout filterRollout,
             DelayRollout delayRollout,
- RateLimiter rateLimiter,
+            RateLimiter rateLimiter,
             DeclaredInstances declaredInstances,
             Layout layout,
             DatabaseOutageTracker databaseOutageTracker,
@@ -139,7 +139,9 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
                 waiterRegistry,
                 lagMonitor.failureBuffer(),
                 this::leaveToOthers,
-                platform, new AtomicLong(), rateLimiter);
+                platform,
+                new AtomicLong(),
+                rateLimiter);
         this.cursors = new LocalCursors<>(context, childRuntimeCache, rebuilds, cursorContext);
     }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.lag;
 
-import dev.fanout.internal.ratelimit.ThrottledChildren;
 import dev.fanout.FanoutListener;
 import dev.fanout.LagLimits;
 import dev.fanout.Settings;
@@ -10,6 +9,7 @@ import dev.fanout.Status.Lag;
 import dev.fanout.Status.State;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.cluster.Resource;
+import dev.fanout.internal.ratelimit.ThrottledChildren;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.WarningThrottle;
@@ -291,7 +291,8 @@ public final class LagMonitor implements Worker {
         return now - lastRelayPolls.computeIfAbsent(lane.lane(), first -> now) < relayTimeout;
     }
 
-    private Status.Child classify(Place place, UpstreamBacklogCalculator pipeline, Set<String> stuck, ThrottledChildren throttled, long now) {
+    private Status.Child classify(
+            Place place, UpstreamBacklogCalculator pipeline, Set<String> stuck, ThrottledChildren throttled, long now) {
         Lag lag = lag(place, pipeline, throttled, now);
         Counts counts = place.cursor().counts();
         return new Status.Child(
@@ -321,7 +322,8 @@ public final class LagMonitor implements Worker {
         }
         boolean backfilling = place.ofHistory().unfilled() > 0;
         if (throttled.limitOf(place.child(), backfilling).isPresent()) {
-            lagTrendClassifier(Resource.PartitionResource.name(place.child(), place.partition())).excuse(now);
+            lagTrendClassifier(Resource.PartitionResource.name(place.child(), place.partition()))
+                    .excuse(now);
         }
         State state = lagTrendClassifier(Resource.PartitionResource.name(place.child(), place.partition()))
                 .classify(now, UpstreamBacklogCalculator.level(place), age, pipeline.isUpstreamDraining(place));

@@ -83,7 +83,9 @@ public final class RateLimiter {
             return null;
         }
         Map<Target, Rate> rates = snapshot.rates();
-        Target target = rebuilding && rates.containsKey(Target.ofRebuild(child)) ? Target.ofRebuild(child) : Target.ofChild(child);
+        Target target = rebuilding && rates.containsKey(Target.ofRebuild(child))
+                ? Target.ofRebuild(child)
+                : Target.ofChild(child);
         return bucket(target, rates.get(target));
     }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.topology;
 
-import dev.fanout.RateLimits;
 import dev.fanout.ChildSpec;
 import dev.fanout.ChildSpec.Kind;
+import dev.fanout.RateLimits;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
 import java.util.Collection;
@@ -22,10 +22,11 @@ public final class ChildValidator {
         checkStream(child, streams);
         for (RateLimits.Target target : child.rates().keySet()) {
             if ((target.scope() == RateLimits.Scope.INSTANCE) != (child.kind() == Kind.QUEUE)) {
-                throw new StartRefusedException("child '" + child.name() + "' "
-                        + (child.kind() == Kind.QUEUE
-                                ? "is a queue, whose limits apply to its instances; declare only instanceRate(..)"
-                                : "is not a queue, so it has no instances; declare rate(..) instead of instanceRate(..)"));
+                throw new StartRefusedException(
+                        "child '" + child.name() + "' "
+                                + (child.kind() == Kind.QUEUE
+                                        ? "is a queue, whose limits apply to its instances; declare only instanceRate(..)"
+                                        : "is not a queue, so it has no instances; declare rate(..) instead of instanceRate(..)"));
             }
         }
         if (child.kind() == Kind.STREAM) {

@@ -36,6 +36,12 @@ final class ProblemReport {
                         && List.of("store_down", "rebuild_failing").contains(problem.kind()));
     }
 
+    boolean isThrottled(String child) {
+        return problems.stream()
+                .anyMatch(problem ->
+                        problem.subject().equals(child) && problem.kind().equals("throttled"));
+    }
+
     private static Exit severity(Problem problem) {
         return problem.severity() == Status.Severity.ERROR ? Exit.CRITICAL : Exit.WARNING;
     }
@@ -108,7 +114,7 @@ final class ProblemReport {
             case "parked_events" -> "parked";
             case "lost_records" -> "needs_rebuild";
             case "relay_stuck" -> "stuck";
-            case "relay_late" -> "late";
+            case "relay_late", "throttled" -> "late";
             case "unowned", "store_down", "rebuild_failing" ->
                 switch (worstState(problem.subject())) {
                     case STUCK -> "stuck";

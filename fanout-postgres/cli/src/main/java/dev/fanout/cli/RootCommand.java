@@ -21,6 +21,7 @@ import picocli.CommandLine.Option;
             ChildCommands.Resume.class,
             ChildCommands.Delay.class,
             ChildCommands.Detach.class,
+            RateCommands.class,
             RebuildCommand.class,
             QueueCommands.class,
             DocumentCommands.class,

@@ -5,6 +5,7 @@ import dev.fanout.Audits;
 import dev.fanout.Children;
 import dev.fanout.Inspector;
 import dev.fanout.Queue;
+import dev.fanout.RateLimits;
 import dev.fanout.Status;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -15,11 +16,14 @@ import java.util.stream.Collectors;
 /** Prints one status reading: the problems with their causes and remedies, worst first, and then every child. */
 final class StatusReport {
 
+    private static final int MAX_RATE_LIMITS = 20;
+
     private final Status status;
     private final Inspector.Topology topology;
     private final List<ChildStatus> children;
     private final List<Audits.Summary> audits;
     private final List<Queue.Statistics> queues;
+    private final List<RateLimits.Limit> rateLimits;
     private final ProblemReport problems;
 
     StatusReport(Session session, Status status) {
@@ -27,6 +31,7 @@ final class StatusReport {
         this.topology = session.fanout().inspect().topology();
         this.audits = session.fanout().audits().list();
         this.queues = session.fanout().inspect().queues();
+        this.rateLimits = session.fanout().rateLimits().list();
         Map<String, List<Status.Child>> partitions =
                 status.allChildren().stream().collect(Collectors.groupingBy(Status.Child::child));
         this.children = topology.children().stream()
@@ -63,7 +68,7 @@ final class StatusReport {
                             ? "paused"
                             : lag.state() == Status.State.OK && problems.isFailing(child.name())
                                     ? "failing"
-                                    : lag.state(),
+                                    : problems.isThrottled(child.name()) ? "throttled" : lag.state(),
                     lag.events(),
                     lag.age(),
                     child.sum(Status.Child::applied),
@@ -82,6 +87,14 @@ final class StatusReport {
             lines.addAll(items.linesOr(""));
             lines.add("");
         }
+        if (!rateLimits.isEmpty()) {
+            lines.addAll(RateCommands.table(
+                    rateLimits.stream().limit(MAX_RATE_LIMITS).toList()));
+            if (rateLimits.size() > MAX_RATE_LIMITS) {
+                lines.add("`fanout rate list` shows " + (rateLimits.size() - MAX_RATE_LIMITS) + " more.");
+            }
+            lines.add("");
+        }
         if (!audits.isEmpty()) {
             lines.addAll(AuditReport.table(audits));
             lines.add("");
@@ -97,6 +110,7 @@ final class StatusReport {
                 "problems", problems.json(),
                 "children", children.stream().map(ChildStatus::json).toList(),
                 "queues", queues.stream().map(StatusReport::json).toList(),
+                "rateLimits", rateLimits.stream().map(RateCommands::json).toList(),
                 "audits", audits.stream().map(AuditReport::json).toList(),
                 "lanes", status.lanes().stream().map(StatusReport::json).toList(),
                 "nodes", topology.nodes().stream().map(Inspector.Node::name).toList());

@@ -5,6 +5,8 @@ import dev.fanout.Children;
 import dev.fanout.EntityRef;
 import dev.fanout.Inspector;
 import dev.fanout.ParkedEntity;
+import dev.fanout.Rate;
+import dev.fanout.RateLimits;
 import dev.fanout.Rebuild;
 import dev.fanout.Status;
 import java.util.List;
@@ -17,6 +19,7 @@ final class ChildPage {
 
     private static final int PAGE_SIZE = 25;
     private static final int MAX_CAUSES = 20;
+    private static final int MAX_RATE_LIMITS = 100;
 
     private final Exchange exchange;
     private final ChildSummary child;
@@ -76,6 +79,7 @@ final class ChildPage {
                         "partitions",
                         child.partitions().stream().map(this::partition).toList());
         if (attached) {
+            addRateLimits(model);
             addParked(model);
             addRebuild(model, status);
         }
@@ -224,5 +228,27 @@ final class ChildPage {
                 .with("remaining", rebuild.progress().remaining().filter(time -> !over && !time.isZero()))
                 .with("ended", rebuild.ended().map(Formats::time))
                 .with("cause", rebuild.cause());
+    }
+
+    private void addRateLimits(Model model) {
+        List<RateLimits.Limit> limits = exchange.fanout().rateLimits().list().stream()
+                .filter(limit -> limit.target().child().equals(ChildSummary.declaredName(name)))
+                .toList();
+        model.withList(
+                        "rateLimits",
+                        limits.stream()
+                                .limit(MAX_RATE_LIMITS)
+                                .map(ChildPage::rateLimit)
+                                .toList())
+                .with("moreRateLimits", Math.max(0, limits.size() - MAX_RATE_LIMITS));
+    }
+
+    private static Model rateLimit(RateLimits.Limit limit) {
+        return new Model()
+                .with("subject", limit.target().toString())
+                .with("rate", limit.rate().toString())
+                .with("setBy", limit.overridden() ? "operator" : "application")
+                .with("declared", limit.declared().map(Rate::toString).orElse("–"))
+                .with("badge", (limit.throttled() ? Badge.info("Throttled") : Badge.ok("Below the limit")).model());
     }
 }

@@ -41,6 +41,7 @@ final class Problems {
             case "store_down", "rebuild_failing", "queue_filter_failing" -> "Failing";
             case "retention_near" -> "Retention";
             case "paused" -> "Paused";
+            case "throttled" -> "Throttled";
             case "unconsumed_queue" -> "No consumer";
             case "lost_records", "needs_rebuild" -> "Needs rebuild";
             case "parked_events" -> "Parked";
@@ -49,7 +50,7 @@ final class Problems {
             case "listen_down" -> "Polling";
             default -> error ? "Error" : "Warning";
         };
-        if (label.equals("Behind") || label.equals("Rebuilding")) {
+        if (label.equals("Behind") || label.equals("Throttled") || label.equals("Rebuilding")) {
             return Badge.info(label);
         }
         return error ? Badge.bad(label) : Badge.warn(label);
@@ -95,8 +96,14 @@ final class Problems {
             case "rebuild_failing", "lost_records", "needs_rebuild" -> new Link("Open rebuild", rebuild);
             case "dead_queue_items", "unconsumed_queue", "queue_filter_failing" ->
                 new Link("Open queue", exchange.url("/queues", "name", subject));
-            case "unowned", "store_down", "retention_near", "paused", "stuck", "late" ->
-                new Link("Open child", exchange.childUrl(subject));
+            case "unowned",
+                    "store_down",
+                    "retention_near",
+                    "paused",
+                    "stuck",
+                    "late",
+                    "throttled",
+                    "rate_limit_ignored" -> new Link("Open child", exchange.childUrl(subject));
             default -> new Link("", "");
         };
     }

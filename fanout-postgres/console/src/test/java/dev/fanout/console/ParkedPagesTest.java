@@ -14,6 +14,8 @@ import dev.fanout.ParkedEntities;
 import dev.fanout.ParkedEntity;
 import dev.fanout.Projection;
 import dev.fanout.Queue;
+import dev.fanout.Rate;
+import dev.fanout.RateLimits;
 import dev.fanout.Settings;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
@@ -88,6 +90,17 @@ class ParkedPagesTest {
     @AfterAll
     static void stop() {
         node.close();
+    }
+
+    @Test
+    void a_child_shows_its_rate_limits() throws Exception {
+        assertThat(browser.get("/child?name=all").html()).doesNotContain("Rate limits");
+
+        node.rateLimits().set(RateLimits.Target.ofRebuild("all"), Rate.perMinute(100));
+
+        assertThat(browser.get("/child?name=all").html())
+                .contains("Rate limits", "the rebuild of all", "operator")
+                .containsPattern("100(/|&#x2F;)min");
     }
 
     @ParameterizedTest

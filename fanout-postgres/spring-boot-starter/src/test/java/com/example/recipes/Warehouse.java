@@ -13,7 +13,7 @@ import org.springframework.http.client.JdkClientHttpRequestFactory;
 import org.springframework.web.client.RestClient;
 
 // snippet: recipe-partner
-@FanoutProjection(name = "warehouse", stream = "orders", concurrency = "8", retrySchedule = "5m, 1h, 6h")
+@FanoutProjection(name = "warehouse", stream = "orders", rate = "20/s", concurrency = "8", retrySchedule = "5m, 1h, 6h")
 class Warehouse {
     private final RestClient partner;
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.RateLimits.Target;
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.Queue.Depth;
 import dev.fanout.Queue.State;
 import dev.fanout.Queue.Statistics;
+import dev.fanout.RateLimits.Target;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Claims;
 import dev.fanout.spi.Layout;
@@ -292,7 +292,11 @@ final class MemoryClaims implements Claims {
     private Duration unclaimed(String queue, InstanceRow row, Instant now) {
         Duration unclaimed = database.claims.unclaimed(row.no(), now);
         Duration unthrottled = Duration.between(
-                database.rateLimits.throttledUntil(Target.ofInstance(queue, row.spec().tenant(), row.spec().id())), now);
-        return unthrottled.isNegative() ? Duration.ZERO : unthrottled.compareTo(unclaimed) < 0 ? unthrottled : unclaimed;
+                database.rateLimits.throttledUntil(
+                        Target.ofInstance(queue, row.spec().tenant(), row.spec().id())),
+                now);
+        return unthrottled.isNegative()
+                ? Duration.ZERO
+                : unthrottled.compareTo(unclaimed) < 0 ? unthrottled : unclaimed;
     }
 }

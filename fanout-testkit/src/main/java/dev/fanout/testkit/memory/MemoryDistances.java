@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.internal.RateLimitRecords;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.Status;
@@ -17,6 +16,7 @@ import dev.fanout.spi.Layout.Stream;
 import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.AuditRecords;
+import dev.fanout.spi.internal.RateLimitRecords;
 import dev.fanout.testkit.memory.LogTable.LogRow;
 import dev.fanout.testkit.memory.RebuildTable.RebuildRow;
 import java.time.Duration;

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.internal.RateLimitRecords.Source;
-import dev.fanout.RateLimits.Target;
 import dev.fanout.Append.Content;
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.InstanceSpec;
 import dev.fanout.InstanceSpec.Start;
 import dev.fanout.Queue.Instance;
 import dev.fanout.Queue.State;
+import dev.fanout.RateLimits.Target;
 import dev.fanout.RecordsRemovedException;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Blocks;
@@ -16,6 +15,7 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Queues;
 import dev.fanout.spi.Repartitioning;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.RateLimitRecords.Source;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;

@@ -49,7 +49,9 @@ final class RateLimitTable {
                 .map(Key::target)
                 .distinct()
                 .flatMap(target -> layout.attachment(target.child()).stream()
-                        .map(child -> limit(target, !(child.paused() && target.scope() == Scope.CHILD) && isThrottled(target, now))))
+                        .map(child -> limit(
+                                target,
+                                !(child.paused() && target.scope() == Scope.CHILD) && isThrottled(target, now))))
                 .toList();
     }
 
@@ -65,7 +67,8 @@ final class RateLimitTable {
 
     private boolean isThrottled(Target limit, Instant now) {
         return schedules.keySet().stream()
-                .anyMatch(target -> limitOf(target).equals(limit) && throttledUntil(target).isAfter(now));
+                .anyMatch(target ->
+                        limitOf(target).equals(limit) && throttledUntil(target).isAfter(now));
     }
 
     private Target limitOf(Target target) {
@@ -119,7 +122,8 @@ final class RateLimitTable {
         if (endsIn.compareTo(RateLimitRecords.CATCH_UP.negated()) < 0) {
             return Duration.ZERO;
         }
-        return last.rate().eventsPerSecond() != rate.eventsPerSecond() && endsIn.compareTo(RateLimitRecords.CATCH_UP) > 0
+        return last.rate().eventsPerSecond() != rate.eventsPerSecond()
+                        && endsIn.compareTo(RateLimitRecords.CATCH_UP) > 0
                 ? RateLimitRecords.CATCH_UP
                 : endsIn;
     }

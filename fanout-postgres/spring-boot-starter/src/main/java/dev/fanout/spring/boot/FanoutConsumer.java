@@ -87,6 +87,15 @@ public @interface FanoutConsumer {
     String retrySchedule() default "";
 
     /**
+     * The most items that each instance of this bean delivers, on all nodes together. Requires {@link #stream()} on a
+     * bean of the queue.
+     *
+     * @return a rate such as {@code 50/s}, {@code 100/min} or {@code 1000/h}; empty for no limit
+     * @see dev.fanout.ChildSpec#instanceRate(dev.fanout.Rate)
+     */
+    String rate() default "";
+
+    /**
      * The instance to register and consume. Each start overwrites its options with those of this annotation, except that its
      * filter keeps what other running processes {@linkplain dev.fanout.Queue#declare declare}.
      *

@@ -109,6 +109,22 @@ public @interface FanoutProjection {
     String retrySchedule() default "";
 
     /**
+     * The most events that the projection receives, on all nodes together.
+     *
+     * @return a rate such as {@code 50/s}, {@code 100/min} or {@code 1000/h}; empty for no limit
+     * @see dev.fanout.ChildSpec#rate
+     */
+    String rate() default "";
+
+    /**
+     * The most events that a rebuild delivers.
+     *
+     * @return a rate such as {@code 500/s}; empty to share {@link #rate()}
+     * @see dev.fanout.ChildSpec#rebuildRate
+     */
+    String rebuildRate() default "";
+
+    /**
      * How many entities of one partition are handled at a time. Not for a transactional projection.
      *
      * @return 1 to 256

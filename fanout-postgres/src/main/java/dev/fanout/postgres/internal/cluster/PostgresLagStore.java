@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cluster;
 
-import dev.fanout.postgres.internal.ratelimit.PostgresRateLimits;
-import dev.fanout.spi.internal.RateLimitRecords;
 import dev.fanout.Inspector.TableSize;
 import dev.fanout.Status;
 import dev.fanout.postgres.internal.audit.AuditRows;
@@ -14,12 +12,14 @@ import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.postgres.internal.ratelimit.PostgresRateLimits;
 import dev.fanout.spi.Causes;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Distances;
 import dev.fanout.spi.internal.AuditRecords;
 import dev.fanout.spi.internal.DocumentOperations;
+import dev.fanout.spi.internal.RateLimitRecords;
 import dev.fanout.spi.internal.RebuildProblems;
 import dev.fanout.spi.internal.TableSizes;
 import java.sql.Connection;
@@ -36,7 +36,11 @@ import java.util.OptionalLong;
 
 /** Reads lag and status from the public monitoring views, and stores the latest failures and reported problems. */
 public final class PostgresLagStore
-        implements Distances, TableSizes, DocumentOperations.Provider, AuditRecords.Provider, RateLimitRecords.Provider {
+        implements Distances,
+                TableSizes,
+                DocumentOperations.Provider,
+                AuditRecords.Provider,
+                RateLimitRecords.Provider {
 
     private final StoreContext storeContext;
     private final PooledConnectionRunner connectionRunner;

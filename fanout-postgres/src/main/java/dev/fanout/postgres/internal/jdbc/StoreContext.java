@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.jdbc;
 
-import java.util.concurrent.atomic.AtomicLong;
 import dev.fanout.Codec;
 import dev.fanout.Settings;
 import dev.fanout.spi.Declaration;
@@ -14,6 +13,7 @@ import java.time.Duration;
 import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;

@@ -102,7 +102,8 @@ public final class PostgresRateLimits implements RateLimitRecords {
                 Parameters parameters =
                         begin(statement).add((int) CATCH_UP.toMillis()).add((int) THROTTLED_FOR.toMillis());
                 add(add(parameters, target).add(permits), rate);
-                return Duration.of(MultiResults.of(statement).skip(openingResults).number(), ChronoUnit.MICROS);
+                return Duration.of(
+                        MultiResults.of(statement).skip(openingResults).number(), ChronoUnit.MICROS);
             }
         });
     }

@@ -34,9 +34,11 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Measures rates in virtual time. */
+@Tag("long")
 class RateLimitTest extends VirtualScene {
 
     private static final Duration WINDOW = Duration.ofSeconds(10);
@@ -75,7 +77,9 @@ class RateLimitTest extends VirtualScene {
 
         projection(Rate.perSecond(50));
         assertThat(count(WINDOW)).isBetween(470L, 510L);
-        assertThat(first.inspect().topology().children().get(0).owners().values().stream().distinct()).hasSize(2);
+        assertThat(first.inspect().topology().children().get(0).owners().values().stream()
+                        .distinct())
+                .hasSize(2);
 
         platforms.get(1).stop();
         assertThat(count(WINDOW)).isBetween(470L, 510L);
@@ -108,7 +112,8 @@ class RateLimitTest extends VirtualScene {
         assertThat(count(MINUTE)).isBetween(8L, 10L);
 
         for (int i = 1; i < calls.size(); i++) {
-            assertThat(Duration.ofNanos(calls.get(i).at() - calls.get(i - 1).at())).isGreaterThan(Duration.ofMillis(5_700));
+            assertThat(Duration.ofNanos(calls.get(i).at() - calls.get(i - 1).at()))
+                    .isGreaterThan(Duration.ofMillis(5_700));
         }
     }
 
@@ -118,12 +123,15 @@ class RateLimitTest extends VirtualScene {
         backlog(fanout, 400);
         time.pass(Duration.ofSeconds(40));
 
-        assertThat(fanout.status().children()).hasSize(4).allSatisfy(partition -> assertThat(partition.applied()).isBetween(27L, 33L));
+        assertThat(fanout.status().children())
+                .hasSize(4)
+                .allSatisfy(partition -> assertThat(partition.applied()).isBetween(27L, 33L));
     }
 
     @Test
     void filtered_events_need_no_permits() {
-        Fanout<MemoryTransaction> fanout = node(child -> child.projection(new Partner()).filter("wanted").rate(Rate.perSecond(1)));
+        Fanout<MemoryTransaction> fanout =
+                node(child -> child.projection(new Partner()).filter("wanted").rate(Rate.perSecond(1)));
         backlog(fanout, 2_000);
         append(fanout, "wanted-1", "wanted-2");
         time.pass(Duration.ofSeconds(4));
@@ -135,24 +143,29 @@ class RateLimitTest extends VirtualScene {
     @Test
     void retries_count_and_a_poison_event_is_parked_under_a_backlog() {
         partitions = 1;
-        handler = event -> event.entity().id().equals("e3") ? Outcome.failed(new IllegalStateException("poison")) : Outcome.applied();
+        handler = event -> event.entity().id().equals("e3")
+                ? Outcome.failed(new IllegalStateException("poison"))
+                : Outcome.applied();
         Fanout<MemoryTransaction> fanout = projection(Rate.perSecond(2));
         backlog(fanout, 500);
 
         assertThat(count(MINUTE)).isBetween(110L, 121L);
-        assertThat(fanout.children().parked("partner")).singleElement().satisfies(parked -> assertThat(parked.entity().id()).isEqualTo("e3"));
+        assertThat(fanout.children().parked("partner"))
+                .singleElement()
+                .satisfies(parked -> assertThat(parked.entity().id()).isEqualTo("e3"));
     }
 
     @Test
     void a_poison_event_is_found_in_a_batch_that_fails_as_a_whole() {
         partitions = 1;
-        Fanout<MemoryTransaction> fanout = node(child -> child.rate(Rate.perSecond(50)).transactional((event, tx) -> {
-            calls.add(new Call(time.nanoTime(), event));
-            if (event.entity().id().equals("e3")) {
-                throw new IllegalStateException("poison");
-            }
-            return Outcome.applied();
-        }));
+        Fanout<MemoryTransaction> fanout =
+                node(child -> child.rate(Rate.perSecond(50)).transactional((event, tx) -> {
+                    calls.add(new Call(time.nanoTime(), event));
+                    if (event.entity().id().equals("e3")) {
+                        throw new IllegalStateException("poison");
+                    }
+                    return Outcome.applied();
+                }));
         backlog(fanout, 3_000);
 
         assertThat(count(Duration.ofSeconds(40))).isBetween(1_800L, 2_010L);
@@ -179,13 +192,16 @@ class RateLimitTest extends VirtualScene {
     @Test
     void a_latest_only_child_does_not_starve_its_busiest_entity() {
         partitions = 1;
-        Fanout<MemoryTransaction> fanout = node(child -> child.projection(new Partner()).latestOnly().rate(Rate.perSecond(1)));
+        Fanout<MemoryTransaction> fanout =
+                node(child -> child.projection(new Partner()).latestOnly().rate(Rate.perSecond(1)));
         for (int i = 0; i < 20; i++) {
             append(fanout, "busy", "a" + i, "b" + i, "busy");
             time.pass(SECOND);
         }
 
-        assertThat(calls).filteredOn(call -> call.event().entity().id().equals("busy")).hasSizeGreaterThan(2);
+        assertThat(calls)
+                .filteredOn(call -> call.event().entity().id().equals("busy"))
+                .hasSizeGreaterThan(2);
     }
 
     @Test
@@ -234,21 +250,28 @@ class RateLimitTest extends VirtualScene {
     @Test
     void a_growing_backlog_is_throttled_and_not_stuck_until_retention_nears() {
         Fanout<MemoryTransaction> node = projection(Rate.perMinute(2));
-        Fanout<MemoryTransaction> observer = Fanout.builder(connect()).lagLimits(LagLimits.defaults().stuck(MINUTE)).build();
+        Fanout<MemoryTransaction> observer = Fanout.builder(connect())
+                .lagLimits(LagLimits.defaults().stuck(MINUTE))
+                .build();
         for (int i = 0; i < 10; i++) {
             backlog(node, 20);
             time.pass(Duration.ofSeconds(30));
             assertThat(node.status().isHealthy()).isTrue();
             assertThat(observer.status().isHealthy()).isTrue();
         }
-        assertThat(observer.inspect().problems(observer.status())).singleElement().satisfies(problem -> {
-            assertThat(problem.kind()).isEqualTo("throttled");
-            assertThat(problem.summary()).contains("partner is throttled to 2/min");
-        });
-        assertThat(node.status().children()).allMatch(partition -> partition.failure().isEmpty());
+        assertThat(observer.inspect().problems(observer.status()))
+                .singleElement()
+                .satisfies(problem -> {
+                    assertThat(problem.kind()).isEqualTo("throttled");
+                    assertThat(problem.summary()).contains("partner is throttled to 2/min");
+                });
+        assertThat(node.status().children())
+                .allMatch(partition -> partition.failure().isEmpty());
 
         time.pass(Duration.ofMinutes(45));
-        assertThat(node.inspect().problems(node.status())).extracting(Status.Problem::kind).containsExactly("retention_near", "throttled");
+        assertThat(node.inspect().problems(node.status()))
+                .extracting(Status.Problem::kind)
+                .containsExactly("retention_near", "throttled");
     }
 
     @Test
@@ -274,14 +297,16 @@ class RateLimitTest extends VirtualScene {
         time.pass(Duration.ofSeconds(2));
         assertThat(count(WINDOW)).isBetween(95L, 105L);
         time.pass(Duration.ofSeconds(12));
-        assertThat(fanout.inspect().problems(fanout.status())).anySatisfy(problem -> assertThat(problem.summary()).contains("throttled to 10/s"));
+        assertThat(fanout.inspect().problems(fanout.status()))
+                .anySatisfy(problem -> assertThat(problem.summary()).contains("throttled to 10/s"));
         time.pass(MINUTE);
         assertThat(fanout.rebuilds().latest("partner").orElseThrow().state()).isEqualTo(Rebuild.State.DONE);
     }
 
     @Test
     void a_throttled_generation_catches_up_and_does_not_slow_the_serving_one() {
-        Fanout<MemoryTransaction> fanout = node(child -> child.projection(new Partner()).rebuildRate(Rate.perSecond(20)));
+        Fanout<MemoryTransaction> fanout =
+                node(child -> child.projection(new Partner()).rebuildRate(Rate.perSecond(20)));
         backlog(fanout, 400);
         time.pass(Duration.ofSeconds(3));
         fanout.rebuilds().start("partner", Rebuilds.Option.BESIDE);
@@ -312,11 +337,14 @@ class RateLimitTest extends VirtualScene {
 
     @Test
     void a_child_stream_is_limited() {
-        Fanout<MemoryTransaction> fanout = Fanout.builder(connect()).stream("assets", stream -> stream.entities("asset"))
-                .stream("copy", stream -> stream)
-                .child("partner", child -> child.of("assets").stream("copy").rate(Rate.perSecond(20)))
-                .child("reader", child -> child.of("copy").projection(new Partner()))
-                .build();
+        Fanout<MemoryTransaction> fanout =
+                Fanout.builder(connect()).stream("assets", stream -> stream.entities("asset")).stream(
+                                "copy", stream -> stream)
+                        .child(
+                                "partner",
+                                child -> child.of("assets").stream("copy").rate(Rate.perSecond(20)))
+                        .child("reader", child -> child.of("copy").projection(new Partner()))
+                        .build();
         fanout.start();
         backlog(fanout, 500);
         time.pass(SECOND);
@@ -326,7 +354,8 @@ class RateLimitTest extends VirtualScene {
 
     @Test
     void each_instance_has_its_own_rate_for_all_consumers_together() {
-        Fanout<MemoryTransaction> node = node(child -> child.queue().instanceRate(Rate.perSecond(10)).instanceRate("default", "slow", Rate.perMinute(30)));
+        Fanout<MemoryTransaction> node = node(child ->
+                child.queue().instanceRate(Rate.perSecond(10)).instanceRate("default", "slow", Rate.perMinute(30)));
         Fanout<MemoryTransaction> consumerOnly = Fanout.builder(connect()).build();
         Queue queue = node.queue("partner");
         queue.register(List.of(InstanceSpec.of("a").inFlight(8), InstanceSpec.of("b"), InstanceSpec.of("slow")));
@@ -362,7 +391,8 @@ class RateLimitTest extends VirtualScene {
     void an_empty_instance_is_not_throttled_and_an_unlimited_one_is_not_delayed() {
         Fanout<MemoryTransaction> node = node(ChildSpec::queue);
         Queue queue = node.queue("partner");
-        queue.register(List.of(InstanceSpec.of("limited").inFlight(50), InstanceSpec.of("free").inFlight(50)));
+        queue.register(List.of(
+                InstanceSpec.of("limited").inFlight(50), InstanceSpec.of("free").inFlight(50)));
         node.rateLimits().set(Target.ofInstance("partner", "default", "limited"), Rate.perMinute(1));
         backlog(node, 1);
         time.pass(Duration.ofSeconds(2));
@@ -372,7 +402,9 @@ class RateLimitTest extends VirtualScene {
 
         backlog(node, 30);
         time.pass(Duration.ofSeconds(2));
-        assertThat(queue.claim(100, HOUR)).hasSize(30).allMatch(item -> item.instance().equals("free"));
+        assertThat(queue.claim(100, HOUR))
+                .hasSize(30)
+                .allMatch(item -> item.instance().equals("free"));
         time.pass(MINUTE.multipliedBy(2));
         assertThat(queue.claim("limited", 100, MINUTE)).hasSize(1);
 
@@ -388,11 +420,14 @@ class RateLimitTest extends VirtualScene {
         Fanout<MemoryTransaction> fanout = node(ChildSpec::queue);
         Rate rate = Rate.perSecond(1);
 
-        assertThatIllegalArgumentException().isThrownBy(() -> fanout.rateLimits().set(CHILD, rate)).withMessageContaining("is a queue");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> fanout.rateLimits().set(CHILD, rate))
+                .withMessageContaining("is a queue");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> fanout.rateLimits().set(Target.ofInstance("partner", "default", "x"), rate))
                 .withMessageContaining("not registered");
-        assertThatThrownBy(() -> fanout.rateLimits().set(Target.ofChild("typo"), rate)).isInstanceOf(UnknownChildException.class);
+        assertThatThrownBy(() -> fanout.rateLimits().set(Target.ofChild("typo"), rate))
+                .isInstanceOf(UnknownChildException.class);
     }
 
     @Test
@@ -436,12 +471,15 @@ class RateLimitTest extends VirtualScene {
     private Fanout<MemoryTransaction> node(UnaryOperator<ChildSpec<MemoryTransaction>> child) {
         VirtualPlatform platform = time.another();
         platforms.add(platform);
-        Fanout<MemoryTransaction> fanout = Fanout.builder(database.connect(platform))
-                .nodeName("node-" + platforms.size())
-                .stream("assets", stream -> stream.entities("asset").partitions(partitions).retention(HOUR))
-                .filter("wanted", event -> event.entity().id().startsWith("wanted"))
-                .child("partner", spec -> child.apply(spec.of("assets")))
-                .build();
+        Fanout<MemoryTransaction> fanout =
+                Fanout.builder(database.connect(platform)).nodeName("node-" + platforms.size()).stream(
+                                "assets",
+                                stream -> stream.entities("asset")
+                                        .partitions(partitions)
+                                        .retention(HOUR))
+                        .filter("wanted", event -> event.entity().id().startsWith("wanted"))
+                        .child("partner", spec -> child.apply(spec.of("assets")))
+                        .build();
         fanout.start();
         return fanout;
     }

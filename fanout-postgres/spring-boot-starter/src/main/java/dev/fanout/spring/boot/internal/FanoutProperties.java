@@ -20,6 +20,7 @@ import org.springframework.util.unit.DataSize;
  * @param streams Streams by name. Each has entities, partitions, partitioner, lane and retention.
  * @param documents Document definitions by name. Each has a view or a query, and tables. Requires fanout-documents.
  * @param audits Audits by the name of a projection or of an Audit bean. Any of its properties turns a projection's audit on.
+ * @param rateLimits Rate limits by the name of a projection or a queue. They override the attributes of its annotation.
  * @param schema Database schema that holds fanout's tables.
  * @param migration Whether to migrate fanout's schema at startup or only validate it.
  * @param nodeName Name of this node in logs and views. Random by default.
@@ -58,6 +59,7 @@ public record FanoutProperties(
         @DefaultValue Map<String, Stream> streams,
         @DefaultValue Map<String, Document> documents,
         @DefaultValue Map<String, Audit> audits,
+        @DefaultValue Map<String, RateLimit> rateLimits,
         @DefaultValue("fanout") String schema,
         @DefaultValue("migrate") MigrationMode migration,
         @Nullable String nodeName,
@@ -148,6 +150,14 @@ public record FanoutProperties(
             @DefaultValue List<String> key,
             @Nullable String lookup,
             @DefaultValue List<String> columns) {}
+
+    /**
+     * The rate limits of a projection or a queue.
+     *
+     * @param rate Most events for a projection, or for each instance of a queue, such as 50/s, 100/min or 1000/h.
+     * @param rebuildRate Most events for a projection's rebuild. By default a rebuild shares the projection's rate.
+     */
+    public record RateLimit(@Nullable String rate, @Nullable String rebuildRate) {}
 
     /**
      * An audit. A property that is not set keeps the value of the Audit bean, or else the default.

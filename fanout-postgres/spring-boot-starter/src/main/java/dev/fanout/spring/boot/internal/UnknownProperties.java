@@ -71,6 +71,7 @@ public final class UnknownProperties {
                         ? matches(name, 5, FanoutProperties.Table.class)
                         : matches(name, 3, FanoutProperties.Document.class);
             case "audits" -> matches(name, 3, FanoutProperties.Audit.class);
+            case "ratelimits" -> matches(name, 3, FanoutProperties.RateLimit.class);
             case "lag" -> matches(name, 2, FanoutProperties.Lag.class);
             default -> matches(name, 1, FanoutProperties.class);
         };

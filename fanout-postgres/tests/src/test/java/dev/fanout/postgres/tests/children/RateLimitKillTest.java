@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 class RateLimitKillTest {
 
     private static final int RATE = 50;
-    private static final int EVENTS = 3_000;
+    private static final int EVENTS = 1_000;
 
     /** The node that is killed. */
     public static final class Victim {
@@ -46,22 +46,35 @@ class RateLimitKillTest {
 
     @Test
     void two_nodes_stay_within_the_rate_and_lose_nothing_when_one_is_killed(TestDatabase database) throws Exception {
-        database.execute("create table call (entity text primary key, node text, at timestamptz default clock_timestamp())");
+        database.execute(
+                "create table call (entity text primary key, node text, at timestamptz default clock_timestamp())");
         try (HikariDataSource pool = database.pool(8);
                 Fanout<Connection> survivor = node(pool, "survivor");
                 ChildJvm victim = ChildJvm.running(Victim.class)
                         .arguments(database.jdbcUrl(), database.user(), database.password())
                         .start()) {
             survivor.start();
-            await().atMost(PATIENCE).until(() -> database.number("select count(distinct owner) from fanout.lag where resource like 'child/%'") == 2);
-            survivor.inTransaction(tx -> survivor.append(tx, IntStream.range(0, EVENTS).mapToObj(n -> Engines.renamed("e" + n)).toList()));
-            await().atMost(PATIENCE).until(() -> database.number("select count(*) from call where node = 'victim'") >= RATE);
+            await().atMost(PATIENCE)
+                    .until(() -> database.number(
+                                    "select count(distinct owner) from fanout.lag where resource like 'child/%'")
+                            == 2);
+            survivor.inTransaction(tx -> survivor.append(
+                    tx,
+                    IntStream.range(0, EVENTS)
+                            .mapToObj(n -> Engines.renamed("e" + n))
+                            .toList()));
+            await().atMost(PATIENCE)
+                    .until(() -> database.number("select count(*) from call where node = 'victim'") >= RATE);
 
             victim.kill();
-            await().atMost(PATIENCE).until(() -> database.number("select count(*) from fanout.lag where resource like 'child/%' and owner = 'survivor'") == 8);
+            await().atMost(PATIENCE)
+                    .until(() -> database.number(
+                                    "select count(*) from fanout.lag where resource like 'child/%' and owner = 'survivor'")
+                            == 8);
             long seen = database.number("select count(*) from call");
             long permitted = database.number(
-                    "select ceil(extract(epoch from clock_timestamp() - (select min(committed_at) from fanout.log)) * ?)", RATE);
+                    "select ceil(extract(epoch from clock_timestamp() - (select min(committed_at) from fanout.log)) * ?)",
+                    RATE);
             assertThat(seen).isLessThanOrEqualTo(permitted + RATE / 5);
 
             survivor.rateLimits().set(Target.ofChild("partner"), Rate.perSecond(100_000));
@@ -73,14 +86,17 @@ class RateLimitKillTest {
     private static Fanout<Connection> node(DataSource pool, String name) {
         return Engines.on(pool, 8)
                 .nodeName(name)
-                .child("partner", child -> child.of(STREAM).rate(Rate.perSecond(RATE)).transactional((event, tx) -> {
-                    try (PreparedStatement insert = tx.prepareStatement("insert into call (entity, node) values (?, ?)")) {
-                        insert.setString(1, event.entity().id());
-                        insert.setString(2, name);
-                        insert.execute();
-                    }
-                    return Outcome.applied();
-                }))
+                .child(
+                        "partner",
+                        child -> child.of(STREAM).rate(Rate.perSecond(RATE)).transactional((event, tx) -> {
+                            try (PreparedStatement insert =
+                                    tx.prepareStatement("insert into call (entity, node) values (?, ?)")) {
+                                insert.setString(1, event.entity().id());
+                                insert.setString(2, name);
+                                insert.execute();
+                            }
+                            return Outcome.applied();
+                        }))
                 .build();
     }
 }

@@ -60,20 +60,26 @@ class RateLimitStoreTest {
 
     @Test
     void a_throttled_child_shows_in_the_views_and_follows_an_override() {
-        Fanout<Connection> node = start(child -> child.projection(event -> count()).rate(HOURLY));
+        Fanout<Connection> node =
+                start(child -> child.projection(event -> count()).rate(HOURLY));
         List.of("a", "b", "c").forEach(id -> Engines.append(node, id));
         Fanout<Connection> operator = operator();
 
         await().atMost(PATIENCE).untilAsserted(() -> {
-            assertThat(operator.inspect().problems(operator.status())).extracting(Status.Problem::kind).containsExactly("throttled");
-            assertThat(database.column("select rate_limit || ' ' || behind from fanout.lag where throttled")).containsExactly("1/h 2");
+            assertThat(operator.inspect().problems(operator.status()))
+                    .extracting(Status.Problem::kind)
+                    .containsExactly("throttled");
+            assertThat(database.column("select rate_limit || ' ' || behind from fanout.lag where throttled"))
+                    .containsExactly("1/h 2");
         });
-        assertThat(operator.inspect().observeStatus().allChildren()).allMatch(child -> child.lag().state() == Status.State.BURST);
+        assertThat(operator.inspect().observeStatus().allChildren())
+                .allMatch(child -> child.lag().state() == Status.State.BURST);
         assertThat(calls).hasValue(1);
 
         operator.rateLimits().set(CHILD, Rate.parse("9000/15min"));
         await().atMost(PATIENCE).until(() -> calls.get() == 3);
-        assertThat(database.text("select concat_ws(' ', rate, per_second, declared, overridden) from fanout.rate_limits"))
+        assertThat(database.text(
+                        "select concat_ws(' ', rate, per_second, declared, overridden) from fanout.rate_limits"))
                 .isEqualTo("9000/15min 10 1/h t");
         assertThat(operator.rateLimits().reset(CHILD)).isTrue();
         assertThat(operator.rateLimits().list()).extracting(Limit::rate).containsExactly(HOURLY);
@@ -99,7 +105,9 @@ class RateLimitStoreTest {
         assertThat(database.number("select count(*) from fanout.queue_held")).isZero();
 
         assertThat(node.queue("partner").remove(id)).isTrue();
-        assertThat(node.rateLimits().list()).extracting(Limit::target).containsExactly(Target.ofEachInstance("partner"));
+        assertThat(node.rateLimits().list())
+                .extracting(Limit::target)
+                .containsExactly(Target.ofEachInstance("partner"));
     }
 
     @Test
@@ -111,7 +119,8 @@ class RateLimitStoreTest {
         assertThat(node.rateLimits().list()).isEmpty();
         node.children().attach("partner");
         node.children().rename("partner", "supplier");
-        assertThat(node.rateLimits().list()).containsExactly(new Limit(Target.ofChild("supplier"), HOURLY, Optional.empty(), true, false));
+        assertThat(node.rateLimits().list())
+                .containsExactly(new Limit(Target.ofChild("supplier"), HOURLY, Optional.empty(), true, false));
 
         node.close();
         operator().deleteStream(STREAM);
@@ -121,7 +130,8 @@ class RateLimitStoreTest {
     @Test
     void a_node_of_an_earlier_release_is_reported() {
         Fanout<Connection> node = start(child -> child.projection(event -> count()));
-        database.execute("insert into fanout.node (name, lease_length, children, knows_sets) values ('old', '1 hour', '{partner}', true)");
+        database.execute(
+                "insert into fanout.node (name, lease_length, children, knows_sets) values ('old', '1 hour', '{partner}', true)");
         assertThat(node.status().problems()).isEmpty();
 
         node.rateLimits().set(CHILD, HOURLY);
@@ -145,7 +155,8 @@ class RateLimitStoreTest {
         assertThat(records.reserve(CHILD, Rate.perMinute(1), 1)).isEqualTo(RateLimitRecords.CATCH_UP);
 
         records.sweep();
-        assertThat(database.execute("update fanout.rate_schedule set reserved_at = reserved_at - interval '1 day'")).isOne();
+        assertThat(database.execute("update fanout.rate_schedule set reserved_at = reserved_at - interval '1 day'"))
+                .isOne();
         assertThat(records.reserve(CHILD, Rate.perMinute(1), 1)).isZero();
         database.execute("update fanout.rate_schedule set reserved_at = reserved_at - interval '1 day'");
         records.sweep();
@@ -158,7 +169,8 @@ class RateLimitStoreTest {
     }
 
     private Fanout<Connection> operator() {
-        Fanout<Connection> fanout = Fanout.builder(PostgresStore.builder(pool).administrative().build())
+        Fanout<Connection> fanout = Fanout.builder(
+                        PostgresStore.builder(pool).administrative().build())
                 .settings(Engines.BRISK)
                 .lagLimits(LagLimits.defaults().late(Duration.ofMillis(200)).stuck(Duration.ofMillis(400)))
                 .build();
@@ -167,7 +179,9 @@ class RateLimitStoreTest {
     }
 
     private Fanout<Connection> start(UnaryOperator<ChildSpec<Connection>> child) {
-        Fanout<Connection> fanout = Engines.on(pool).child("partner", spec -> child.apply(spec.of(STREAM))).build();
+        Fanout<Connection> fanout = Engines.on(pool)
+                .child("partner", spec -> child.apply(spec.of(STREAM)))
+                .build();
         engines.add(fanout);
         fanout.start();
         return fanout;

@@ -23,7 +23,9 @@ final class Rates {
 
     /** Checks that renames, rebuilds and restarts have kept every limit. */
     static void assertKept(Fanout<?> fanout, String renamedChild) {
-        assertThat(fanout.rateLimits().list()).extracting(Limit::target).containsExactlyInAnyOrderElementsOf(targets(renamedChild));
+        assertThat(fanout.rateLimits().list())
+                .extracting(Limit::target)
+                .containsExactlyInAnyOrderElementsOf(targets(renamedChild));
     }
 
     private static List<Target> targets(String renamedChild) {

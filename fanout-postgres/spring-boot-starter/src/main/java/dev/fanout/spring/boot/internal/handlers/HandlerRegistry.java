@@ -12,6 +12,7 @@ import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.spring.boot.OnReset;
 import dev.fanout.spring.boot.internal.DataSourceSelection;
+import dev.fanout.spring.boot.internal.FanoutProperties;
 import dev.fanout.spring.boot.internal.transaction.DeliveryTransactionCustomizer;
 import java.lang.reflect.Method;
 import java.sql.Connection;
@@ -84,15 +85,23 @@ public final class HandlerRegistry implements FanoutCustomizer, SmartInitializin
     public void customize(FanoutBuilder<Connection> builder) {
         Map<String, HandlerBean> owners = new HashMap<>();
         AuditDefinitions definitions = new AuditDefinitions(factory);
-        projections.forEach(projection -> declare(builder, projection.bean(), definitions.child(projection), owners));
+        RateDefinitions rates = new RateDefinitions(factory.getBean(FanoutProperties.class), consumers);
+        for (ProjectionDefinition projection : projections) {
+            declare(
+                    builder,
+                    projection.bean(),
+                    rates.projection(projection.bean(), definitions.child(projection)),
+                    owners);
+        }
         definitions.declareShadows(builder);
         audits = definitions;
         Set<String> queues = new HashSet<>();
         for (ConsumerDefinition consumer : consumers) {
             if (consumer.queue().stream() != null && queues.add(consumer.queue().name())) {
-                declare(builder, consumer.bean(), consumer.queue(), owners);
+                declare(builder, consumer.bean(), rates.queue(consumer.queue()), owners);
             }
         }
+        rates.checkAllUsed();
         if (!consumers.isEmpty()) {
             builder.addListener(ignoredTenants);
         }
