@@ -6,7 +6,7 @@ groups:
       - alert: FanoutLagHigh
         expr: >-
           sum by (job, child) (max by (job, child, partition) (fanout_lag_messages)) > 10000
-          unless on (job, child) max by (job, child) (fanout_throttled) > 0
+          unless on (job, child) fanout_throttled > 0
         for: 5m
         labels:
           severity: warning

@@ -79,6 +79,8 @@ class MonitoringFilesTest {
             // A gauge without tags can join a rule that has some.
             if (query.contains("unless on (job) " + metric)) {
                 required.clear();
+            } else if (query.contains("unless on (job, child) " + metric)) {
+                required.retainAll(List.of("child="));
             }
             find(metric + "\\{([^}]*)}", query)
                     .forEach(selector -> required.addAll(find("(\\w+=\"[^\"]*\")", selector)));

@@ -42,8 +42,9 @@ class RateCommandsTest {
             node.inTransaction(tx -> node.append(
                     tx, Append.to("order", "1").eventJson("placed", "{}").eventJson("paid", "{}")));
             eventually(() -> node.rateLimits().list().stream().anyMatch(RateLimits.Limit::throttled));
+            database.execute("update fanout.log set committed_at = committed_at - interval '1 minute'");
 
-            assertThat(Run.of(environment, "status", "--late=1s").exits(1).out())
+            assertThat(Run.of(environment, "status").exits(1).out())
                     .contains("partner is throttled to 1/h")
                     .containsPattern("partner +orders +throttled")
                     .containsPattern("partner +1/h +application +1/h +yes");
