@@ -43,6 +43,7 @@
     <module>fanout-postgres/cli</module>
     <module>fanout-core/sinks/kafka</module>
     <module>fanout-core/sinks/opensearch</module>
+    <module>fanout-core/sinks/rabbitmq</module>
     <module>fanout-core/sinks/redis</module>
     <module>fanout-postgres/spring-boot-starter</module>
     <module>fanout-testkit/spring-boot</module>
@@ -186,6 +187,11 @@
       <dependency>
         <groupId>dev.fanout</groupId>
         <artifactId>fanout-documents</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.fanout</groupId>
+        <artifactId>fanout-rabbitmq</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -70,6 +70,11 @@
       </dependency>
       <dependency>
         <groupId>dev.fanout</groupId>
+        <artifactId>fanout-rabbitmq</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.fanout</groupId>
         <artifactId>fanout-redis</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -108,7 +108,25 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- The manual's Spring snippets need none of Boot's auto-configuration. -->
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-autoconfigure</artifactId>
+      <version>${spring-boot.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.kafka</groupId>
+      <artifactId>spring-kafka</artifactId>
+      <version>3.3.10</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <!-- The manual's Spring snippets need none of the starter's dependencies. -->
     <dependency>
       <groupId>dev.fanout</groupId>
       <artifactId>fanout-spring-boot-starter</artifactId>

@@ -31,6 +31,7 @@ class SnippetsTest {
             "fanout-postgres/documents/src/test",
             "fanout-core/sinks/kafka/src/test",
             "fanout-core/sinks/opensearch/src/test",
+            "fanout-core/sinks/rabbitmq/src/test",
             "fanout-core/sinks/redis/src/test",
             "fanout-postgres/spring-boot-starter/src/test",
             "fanout-testkit/spring-boot/src/test");

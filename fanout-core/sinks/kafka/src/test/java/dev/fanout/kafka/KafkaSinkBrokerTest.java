@@ -51,11 +51,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.autoconfigure.kafka.KafkaAutoConfiguration;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.MapPropertySource;
+import org.springframework.kafka.core.ProducerFactory;
 
 @Tag("long")
 @FanoutTest
@@ -273,12 +275,16 @@ class KafkaSinkBrokerTest {
     }
 
     @Test
-    void the_spring_example_publishes() throws Exception {
+    void the_spring_example_publishes_whatever_serializers_and_transactions_boot_has() throws Exception {
         broker.createTopic("shop.orders", 1);
+        Map<String, Object> properties = Map.of(
+                "spring.kafka.bootstrap-servers", broker.bootstrapServers(),
+                "spring.kafka.producer.key-serializer", "org.apache.kafka.common.serialization.LongSerializer",
+                "spring.kafka.producer.value-serializer", "org.springframework.kafka.support.serializer.JsonSerializer",
+                "spring.kafka.producer.transaction-id-prefix", "shop-",
+                "spring.kafka.producer.properties.transactional.id", "shop");
         try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {
-            context.getEnvironment()
-                    .getPropertySources()
-                    .addFirst(new MapPropertySource("test", Map.of("kafka.servers", broker.bootstrapServers())));
+            context.getEnvironment().getPropertySources().addFirst(new MapPropertySource("test", properties));
             context.register(KafkaConfiguration.class);
             context.refresh();
             FanoutBuilder<Connection> builder = orders();
@@ -292,12 +298,13 @@ class KafkaSinkBrokerTest {
     }
 
     @Configuration(proxyBeanMethods = false)
+    @ImportAutoConfiguration(KafkaAutoConfiguration.class)
     static class KafkaConfiguration {
         // snippet: kafka-sink-spring
         @Bean
-        KafkaSink orderSink(@Value("${kafka.servers}") String servers) {
-            Map<String, Object> producer = Map.of("bootstrap.servers", servers);
-            return KafkaSink.builder(producer, "shop.orders").build();
+        KafkaSink orderSink(ProducerFactory<?, ?> boot) {
+            return KafkaSink.builder(boot.getConfigurationProperties(), "shop.orders")
+                    .build();
         }
 
         @Bean

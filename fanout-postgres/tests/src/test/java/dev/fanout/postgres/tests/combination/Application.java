@@ -133,7 +133,7 @@ final class Application implements AutoCloseable {
                 .child(
                         "orders",
                         c -> c.of(STREAM).filter(Filter.type("order.*")).selfGated(stores.get("orders")))
-                .child("eu", c -> c.of(STREAM).filter(inEurope).projection(stores.get("eu")))
+                .child("eu", c -> c.of(STREAM).filter(inEurope).projection(new AsyncDelivery(stores.get("eu"))))
                 .child(
                         "latest",
                         c -> c.of(STREAM)

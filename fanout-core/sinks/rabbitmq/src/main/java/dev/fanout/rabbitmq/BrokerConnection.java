@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.rabbitmq;
+
+import com.rabbitmq.client.Address;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.observation.ObservationCollector;
+import dev.fanout.Outcome;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.SocketException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLSocketFactory;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One connection and its current channel. Other threads than the writer call only {@link #blockedBy} and {@link #abort}. */
+final class BrokerConnection {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RabbitSink.class);
+
+    private final Failures failures;
+    private final Consumer<String> onBlocked;
+
+    private volatile @Nullable Socket socket;
+    private volatile @Nullable Connection connection;
+    private @Nullable ConfirmedChannel channel;
+    private volatile @Nullable String blockedBy;
+    private volatile boolean aborted;
+
+    BrokerConnection(Failures failures, Consumer<String> onBlocked) {
+        this.failures = failures;
+        this.onBlocked = onBlocked;
+    }
+
+    /** Returns the sink's copy of the application's factory. */
+    static ConnectionFactory settings(ConnectionFactory given, Duration timeout) {
+        if (hasTlsForNettyOnly(given)) {
+            throw new IllegalArgumentException(
+                    "the factory configures TLS for Netty only, but the sink uses blocking I/O: call useSslProtocol on it");
+        }
+        ConnectionFactory copy = given.clone();
+        // A recovered channel would restart its sequence numbers, and never confirm the messages in flight.
+        copy.setAutomaticRecoveryEnabled(false);
+        // Only blocking I/O exposes the socket, which abort() needs.
+        copy.useBlockingIo();
+        // A collector would replace the event's trace context with that of the writer thread.
+        copy.setObservationCollector(ObservationCollector.NO_OP);
+        // Leave time to try another node of a cluster.
+        int connectMillis = (int) timeout.dividedBy(4).toMillis();
+        if (copy.getConnectionTimeout() == 0 || copy.getConnectionTimeout() > connectMillis) {
+            copy.setConnectionTimeout(connectMillis);
+        }
+        return copy;
+    }
+
+    /** Netty's settings have no getter, and older clients lack them. */
+    private static boolean hasTlsForNettyOnly(ConnectionFactory given) {
+        ConnectionFactory probe = given.clone();
+        probe.setSslContextFactory(null);
+        return probe.isSSL() && !(probe.getSocketFactory() instanceof SSLSocketFactory);
+    }
+
+    void open(ConnectionFactory settings, List<Address> addresses) throws IOException, TimeoutException {
+        ConnectionFactory factory = settings.clone();
+        factory.setSocketConfigurator(created -> {
+            socket = created;
+            if (aborted) {
+                throw new SocketException("the sink has abandoned this connection");
+            }
+            settings.getSocketConfigurator().configure(created);
+        });
+        Connection opened =
+                addresses.isEmpty() ? factory.newConnection("fanout") : factory.newConnection(addresses, "fanout");
+        opened.addBlockedListener(
+                reason -> {
+                    blockedBy = reason;
+                    onBlocked.accept(reason);
+                },
+                () -> blockedBy = null);
+        connection = opened;
+    }
+
+    boolean isOpen() {
+        Connection current = connection;
+        return !aborted && current != null && current.isOpen();
+    }
+
+    /** Returns the broker's reason for blocking this connection, or null. */
+    @Nullable
+    String blockedBy() {
+        String reason = blockedBy;
+        if (reason != null && !isOpen()) {
+            // The broker has missed its heartbeats, and the writer may still be stuck in a write.
+            abort();
+            return null;
+        }
+        return reason;
+    }
+
+    void publish(Message message, CompletableFuture<Outcome> result) throws IOException, InterruptedException {
+        Connection current = Objects.requireNonNull(connection);
+        int frameMax = current.getFrameMax();
+        if (frameMax > 0 && message.headerBytes() > frameMax) {
+            result.complete(failures.headersTooLarge(message, frameMax));
+            return;
+        }
+        ConfirmedChannel open = channel;
+        if (open == null || !open.isOpen()) {
+            open = ConfirmedChannel.open(current, failures);
+            channel = open;
+        }
+        open.publish(message, result);
+    }
+
+    /** Closes with the protocol's handshake, so that the broker logs no warning. */
+    void close(int millis) {
+        Connection current = connection;
+        if (current != null && isOpen()) {
+            current.abort(millis);
+        }
+    }
+
+    /** Closes the socket. The client's own close and abort write a frame first, and hang while the broker blocks. */
+    void abort() {
+        aborted = true;
+        Socket current = socket;
+        if (current != null && !current.isClosed()) {
+            try (current) {
+                // Discards unsent messages, and keeps a TLS socket from waiting for a stuck write.
+                current.setSoLinger(true, 0);
+            } catch (IOException failure) {
+                LOG.debug("Could not close the connection to RabbitMQ cleanly", failure);
+            }
+        }
+    }
+}

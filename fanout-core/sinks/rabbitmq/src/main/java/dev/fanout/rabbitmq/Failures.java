@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.rabbitmq;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.PossibleAuthenticationFailureException;
+import com.rabbitmq.client.ShutdownSignalException;
+import dev.fanout.FanoutException;
+import dev.fanout.OutageException;
+import dev.fanout.Outcome;
+import org.jspecify.annotations.Nullable;
+
+/** Turns what went wrong into outcomes that name the cause and the remedy. */
+record Failures(String exchange) {
+
+    private static final String CHECK_BROKER = "check that the broker is running and reachable";
+
+    Outcome unroutable(Message message) {
+        return Outcome.park("no queue is bound to " + target() + " for the routing key '"
+                + FanoutException.oneLine(message.routingKey()) + "': bind one and requeue, or discard the event");
+    }
+
+    Outcome headersTooLarge(Message message, int frameMax) {
+        return Outcome.park("headers of about " + message.headerBytes() + " bytes exceed RabbitMQ's frame size of "
+                + frameMax + ": raise frame_max, reconnect and requeue, or discard the event");
+    }
+
+    /** Returns the outcome of a message that was the only unconfirmed one when its channel closed. */
+    Outcome closedAlone(Message message, ShutdownSignalException signal) {
+        if (signal.getReason() instanceof AMQP.Channel.Close close
+                && close.getReplyCode() == AMQP.PRECONDITION_FAILED
+                && close.getReplyText().contains("size")) {
+            return Outcome.park("a message of " + message.body().length + " bytes is too large for RabbitMQ ("
+                    + close.getReplyText() + "): raise max_message_size and requeue, or discard the event");
+        }
+        return of(signal);
+    }
+
+    Outcome nacked(Message message) {
+        return outage(
+                "a queue rejected a message of the type " + message.properties().getType(),
+                "drain the queue or raise its length limit, and check that it is running",
+                null);
+    }
+
+    Outcome blocked(String reason) {
+        return outage("the broker blocks publishers: " + reason, "clear the broker's memory or disk alarm", null);
+    }
+
+    Outcome sinkClosed() {
+        return outage("the sink is closed", "close Fanout first", null);
+    }
+
+    /** Returns the outage for an exception of the client. */
+    Outcome of(Throwable failure) {
+        Throwable root = failure;
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof PossibleAuthenticationFailureException) {
+                return outage(String.valueOf(cause.getMessage()), "correct the credentials", failure);
+            }
+            if (cause instanceof ShutdownSignalException signal) {
+                if (signal.getReason() instanceof AMQP.Channel.Close close) {
+                    return outage(close.getReplyText(), remedy(close.getReplyCode()), failure);
+                }
+                if (signal.getReason() instanceof AMQP.Connection.Close close) {
+                    return outage(close.getReplyText(), remedy(close.getReplyCode()), failure);
+                }
+            }
+            root = cause;
+        }
+        return outage(root.toString(), CHECK_BROKER, failure);
+    }
+
+    private static String remedy(int replyCode) {
+        return switch (replyCode) {
+            case AMQP.NOT_FOUND -> "declare the exchange";
+            case AMQP.ACCESS_REFUSED -> "allow the user to write to the exchange";
+            case AMQP.NOT_ALLOWED -> "check that the virtual host exists and admits the user";
+            default -> CHECK_BROKER;
+        };
+    }
+
+    private Outcome outage(String reason, String remedy, @Nullable Throwable cause) {
+        return Outcome.failed(
+                new OutageException("cannot publish to " + target() + " (" + reason + "): " + remedy, cause));
+    }
+
+    private String target() {
+        return exchange.isEmpty() ? "RabbitMQ's default exchange" : "the RabbitMQ exchange " + exchange;
+    }
+}

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.rabbitmq;
+
+import com.rabbitmq.client.Address;
+import com.rabbitmq.client.ConnectionFactory;
+import dev.fanout.Outcome;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Publishes the messages of all partitions from one writer thread, and replaces a failed connection. Thread-safe.
+ *
+ * <p>Callers do no I/O. A broker with a resource alarm stops reading, and a write to its socket then ignores timeouts
+ * and interrupts.
+ *
+ * <p>A blocked connection is kept. The broker would block a new one too, and could process the messages left in the old
+ * one after their successors.
+ */
+final class Publisher {
+
+    private static final int CLOSE_MILLIS = 2_000;
+
+    private final ConnectionFactory settings;
+    private final List<Address> addresses;
+    private final Failures failures;
+    private final Set<CompletableFuture<Outcome>> unanswered = ConcurrentHashMap.newKeySet();
+    private final ExecutorService writer = Executors.newSingleThreadExecutor(task -> {
+        Thread thread = new Thread(task, "fanout-rabbitmq-writer");
+        thread.setDaemon(true);
+        return thread;
+    });
+
+    private volatile @Nullable BrokerConnection connection;
+    private volatile boolean closed;
+
+    Publisher(ConnectionFactory settings, List<Address> addresses, String exchange) {
+        this.settings = settings;
+        this.addresses = addresses;
+        this.failures = new Failures(exchange);
+    }
+
+    /** Queues a message. It is not sent if the result is cancelled or has failed by its turn. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The callback cannot fail.
+    CompletableFuture<Outcome> publish(Message message) {
+        CompletableFuture<Outcome> result = new CompletableFuture<>();
+        // Register first: a block that begins after the check below then fails this message too.
+        unanswered.add(result);
+        result.whenComplete((outcome, cancelled) -> unanswered.remove(result));
+        BrokerConnection current = connection;
+        String blockedBy = current == null || closed ? null : current.blockedBy();
+        if (blockedBy != null) {
+            result.complete(failures.blocked(blockedBy));
+            return result;
+        }
+        try {
+            writer.execute(() -> write(message, result));
+        } catch (RejectedExecutionException shutDown) {
+            result.complete(failures.sinkClosed());
+        }
+        return result;
+    }
+
+    /** Fails all messages and drops the connection with whatever it has not sent. Returns the outage. */
+    Outcome disconnect(Throwable cause) {
+        Outcome outage = failures.of(cause);
+        failAll(outage);
+        abortConnection();
+        return outage;
+    }
+
+    synchronized void close() {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        BrokerConnection current = connection;
+        boolean idle = current != null && unanswered.isEmpty() && current.blockedBy() == null;
+        if (current != null && idle) {
+            writer.execute(() -> current.close(CLOSE_MILLIS));
+        }
+        writer.shutdown();
+        failAll(failures.sinkClosed());
+        if (idle) {
+            awaitWriter();
+        }
+        abortConnection();
+        awaitWriter();
+    }
+
+    private void write(Message message, CompletableFuture<Outcome> result) {
+        if (result.isDone()) {
+            return;
+        }
+        try {
+            BrokerConnection current = connection;
+            if (current == null || !current.isOpen()) {
+                abortConnection();
+                current = new BrokerConnection(failures, reason -> failAll(failures.blocked(reason)));
+                connection = current;
+                // Check after the assignment: close() then either aborts this connection or is noticed here.
+                if (closed) {
+                    result.complete(failures.sinkClosed());
+                    return;
+                }
+                current.open(settings, addresses);
+            }
+            current.publish(message, result);
+        } catch (Throwable failure) {
+            // A write that fails halfway leaves the channel's sequence numbers unknown. If the result is done, the
+            // failure is known already, and the messages that were queued since then deserve a new connection.
+            if (!result.isDone()) {
+                failAll(failures.of(failure));
+            }
+            abortConnection();
+        }
+    }
+
+    private void failAll(Outcome outage) {
+        unanswered.forEach(result -> result.complete(outage));
+    }
+
+    private void abortConnection() {
+        BrokerConnection current = connection;
+        if (current != null) {
+            current.abort();
+        }
+    }
+
+    private void awaitWriter() {
+        try {
+            writer.awaitTermination(CLOSE_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}
