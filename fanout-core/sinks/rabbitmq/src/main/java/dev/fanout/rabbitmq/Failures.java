@@ -21,7 +21,7 @@ record Failures(String exchange) {
 
     Outcome headersTooLarge(Message message, int frameMax) {
         return Outcome.park("headers of about " + message.headerBytes() + " bytes exceed RabbitMQ's frame size of "
-                + frameMax + ": raise frame_max, reconnect and requeue, or discard the event");
+                + frameMax + ": raise frame_max, restart the broker and requeue, or discard the event");
     }
 
     /** Returns the outcome of a message that was the only unconfirmed one when its channel closed. */
@@ -30,7 +30,8 @@ record Failures(String exchange) {
                 && close.getReplyCode() == AMQP.PRECONDITION_FAILED
                 && close.getReplyText().contains("size")) {
             return Outcome.park("a message of " + message.body().length + " bytes is too large for RabbitMQ ("
-                    + close.getReplyText() + "): raise max_message_size and requeue, or discard the event");
+                    + close.getReplyText()
+                    + "): raise max_message_size, restart the broker and requeue, or discard the event");
         }
         return of(signal);
     }

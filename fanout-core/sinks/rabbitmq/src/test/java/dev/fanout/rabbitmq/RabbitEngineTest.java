@@ -176,6 +176,8 @@ class RabbitEngineTest {
             broker.bind(exchange, name, Map.of(), "lost");
             broker.call("application set_env [rabbit, max_message_size, " + 2 * Broker.MAX_MESSAGE_BYTES + "]");
             try {
+                // A channel keeps its limit. An operator would restart the broker, which takes longer.
+                broker.call("rabbit_networking close_all_connections [\"reconfigured\"]");
                 fanout.children().requeue("rabbit");
                 await().atMost(PATIENCE).until(() -> fanout.children().parked("rabbit"), List<ParkedEntity>::isEmpty);
             } finally {
