@@ -34,7 +34,7 @@ final class LocalSubscription implements Subscription {
     private final Subscriber subscriber;
     private final EngineConfig<?> config;
     private final Platform platform;
-    private final Runnable dispatch;
+    private final SubscriberDispatcher.Task task;
     private final SubscriberCursor cursor;
     private final Consumer<LocalSubscription> onStop;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -43,6 +43,10 @@ final class LocalSubscription implements Subscription {
     // Guarded by the feed's monitor.
     private boolean stopped;
     private @Nullable Thread caller;
+
+    private interface Call {
+        void run() throws Exception;
+    }
 
     /** What an application subscribes to. */
     record Request(
@@ -64,8 +68,8 @@ final class LocalSubscription implements Subscription {
         this.config = config;
         this.platform = platform;
         this.onStop = onStop;
-        this.dispatch = dispatcher.register(this::runTurn);
-        this.cursor = new SubscriberCursor(feed, platform, request.tenant(), request.token(), dispatch);
+        this.task = dispatcher.register(this::runTurn);
+        this.cursor = new SubscriberCursor(feed, platform, request.tenant(), request.token(), task::dispatch);
     }
 
     StreamFeed feed() {
@@ -142,13 +146,9 @@ final class LocalSubscription implements Subscription {
             record("an event cannot be read, upcast or filtered");
             acknowledge(Gap.UNREADABLE_EVENT);
         } else {
-            try {
-                subscriber.onEvent(event, token.get());
-                acknowledge(null);
-            } catch (Throwable failure) {
-                failed("onEvent", failure);
-                acknowledge(Gap.SUBSCRIBER_FAILED);
-            }
+            Event readable = event;
+            String after = token.get();
+            acknowledge(call("onEvent", () -> subscriber.onEvent(readable, after)) ? null : Gap.SUBSCRIBER_FAILED);
         }
     }
 
@@ -166,10 +166,7 @@ final class LocalSubscription implements Subscription {
     }
 
     private boolean announce(Gap gap, String token) {
-        try {
-            subscriber.onGap(gap, token);
-        } catch (Throwable failure) {
-            failed("onGap", failure);
+        if (!call("onGap", () -> subscriber.onGap(gap, token))) {
             return false;
         }
         failedGaps = 0;
@@ -177,10 +174,24 @@ final class LocalSubscription implements Subscription {
         return true;
     }
 
+    /** Returns whether the call succeeded. */
+    private boolean call(String method, Call call) {
+        task.callBegins();
+        try {
+            call.run();
+            return true;
+        } catch (Throwable failure) {
+            failed(method, failure);
+            return false;
+        } finally {
+            task.callEnded();
+        }
+    }
+
     private boolean retryLater() {
         Backoff backoff = new Backoff(platform, Duration.ofMillis(100), Duration.ofSeconds(5));
         try {
-            platform.schedule(backoff.delay(++failedGaps), dispatch);
+            platform.schedule(backoff.delay(++failedGaps), task::dispatch);
         } catch (RejectedExecutionException closed) {
             // The engine is closed.
         }
@@ -194,7 +205,7 @@ final class LocalSubscription implements Subscription {
     }
 
     private void failed(String method, Throwable failure) {
-        if (record(subscriber.getClass().getName() + "." + method + " threw "
+        if (record("a subscriber's " + method + " threw "
                 + failure.getClass().getName())) {
             config.warnings()
                     .warn(

@@ -8,6 +8,7 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
@@ -23,8 +24,8 @@ final class ResumeTokens {
     /** Stands for an unknown position. Resuming from it announces a gap. */
     static final String UNKNOWN = "0";
 
-    /** Exceeds the length for 1,024 partitions. */
-    static final int MAX_LENGTH = 16_384;
+    /** The limit exceeds the length for 1,024 partitions. */
+    private static final Pattern SYNTAX = Pattern.compile("[A-Za-z0-9_-]{1,16384}");
 
     private static final byte FORMAT = 1;
     private static final int MAX_VARINT_BYTES = 9;
@@ -34,6 +35,11 @@ final class ResumeTokens {
 
     ResumeTokens(Snapshot snapshot) {
         this.identity = Long.parseUnsignedLong(Filters.fingerprint(snapshot.origin() + "/" + snapshot.stream()), 16);
+    }
+
+    /** Replaces a client's text that cannot be a token, so that the result is short and safe in a header. */
+    static String sanitize(String text) {
+        return SYNTAX.matcher(text).matches() ? text : UNKNOWN;
     }
 
     String encode(StreamPosition position) {

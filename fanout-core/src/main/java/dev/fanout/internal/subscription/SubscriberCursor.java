@@ -164,6 +164,9 @@ final class SubscriberCursor {
     }
 
     String token() {
+        if (resumeToken != null) {
+            return resumeToken;
+        }
         return gap != null || position == null || window == null
                 ? ResumeTokens.UNKNOWN
                 : window.tokens().encode(position);

@@ -14,10 +14,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Gives many subscribers their turns on few threads, and adds threads for those that block. Thread-safe.
  *
- * <p>Two threads serve a queue of turns. While turns wait, a timer looks for threads whose turn has exceeded
- * {@link #SLOW}. Such a thread stays with its subscriber and is replaced. If every thread is blocked, their number grows
- * fourfold, so that a thousand subscribers that stall at once delay the others by five checks. A subscriber whose last
- * turn was slow gets a thread at once. No thread or timer exists while no subscriber has work.
+ * <p>Two threads serve a queue of turns. While turns wait, a timer looks for threads whose call of a subscriber has
+ * exceeded {@link #SLOW}. Such a thread stays with its subscriber, and up to four others replace it for a short time,
+ * so that many subscribers that stall at once are not found one by one. A subscriber whose last call was slow gets a
+ * thread at once. No thread or timer exists while no subscriber has work.
+ *
+ * <p>MUST time only the calls. On a busy machine whole turns are slow because they wait for the feed's monitor, and
+ * more threads would make them slower still.
  */
 final class SubscriberDispatcher {
 
@@ -31,21 +34,45 @@ final class SubscriberDispatcher {
     /** The runners that serve the queue; one that blocks is removed. */
     private final Set<Runner> runners = new HashSet<>();
 
-    private int target = THREADS;
+    /** The number of runners that were found blocked. It halves with each check. */
+    private int recentlyBlocked;
+
+    private boolean starting;
     private boolean checking;
 
-    private static final class Task {
+    /** The turns of one subscriber. */
+    final class Task {
         private final BooleanSupplier turn;
+        private volatile long callBegunAt;
+        private volatile boolean calling;
         private volatile boolean slow;
 
-        Task(BooleanSupplier turn) {
+        private Task(BooleanSupplier turn) {
             this.turn = turn;
+        }
+
+        /** Queues a turn. MUST NOT be called again until a turn has decided to return false. */
+        void dispatch() {
+            submit(this);
+        }
+
+        void callBegins() {
+            callBegunAt = platform.nanoTime();
+            calling = true;
+        }
+
+        void callEnded() {
+            slow = isBlocked();
+            calling = false;
+        }
+
+        private boolean isBlocked() {
+            return calling && platform.nanoTime() - callBegunAt >= SLOW.toNanos();
         }
     }
 
     private static final class Runner {
-        private boolean started;
-        private long turnBegunAt;
+        private @Nullable Task task;
     }
 
     SubscriberDispatcher(Platform platform) {
@@ -56,11 +83,9 @@ final class SubscriberDispatcher {
      * Registers a subscriber.
      *
      * @param turn runs one turn, and returns whether it needs another
-     * @return queues a turn; MUST NOT be called again until a turn has decided to return false
      */
-    Runnable register(BooleanSupplier turn) {
-        Task task = new Task(turn);
-        return () -> submit(task);
+    Task register(BooleanSupplier turn) {
+        return new Task(turn);
     }
 
     private void submit(Task task) {
@@ -71,16 +96,17 @@ final class SubscriberDispatcher {
 
     private synchronized void enqueue(Task task) {
         waiting.add(task);
-        addRunners();
+        addRunner();
     }
 
-    private void addRunners() {
-        for (int missing = Math.min(target - runners.size(), waiting.size()); missing > 0; missing--) {
+    /** Starts at most one runner, which starts the next. That keeps the timer's task short, and ends with the queue. */
+    private void addRunner() {
+        if (!starting && !waiting.isEmpty() && runners.size() < target()) {
             Runner runner = new Runner();
-            if (!start(() -> serve(runner))) {
-                break;
+            starting = start(() -> serve(runner));
+            if (starting) {
+                runners.add(runner);
             }
-            runners.add(runner);
         }
         if (!checking && !waiting.isEmpty()) {
             try {
@@ -105,14 +131,13 @@ final class SubscriberDispatcher {
     private synchronized void replaceBlockedRunners() {
         checking = false;
         int before = runners.size();
-        long now = platform.nanoTime();
-        runners.removeIf(runner -> runner.started && now - runner.turnBegunAt >= SLOW.toNanos());
-        if (runners.isEmpty() && !waiting.isEmpty()) {
-            target = Math.max(THREADS, GROWTH * before);
-        } else if (runners.size() == before) {
-            target = THREADS;
-        }
-        addRunners();
+        runners.removeIf(runner -> runner.task != null && runner.task.isBlocked());
+        recentlyBlocked = waiting.isEmpty() ? 0 : recentlyBlocked / 2 + before - runners.size();
+        addRunner();
+    }
+
+    private int target() {
+        return Math.max(THREADS, GROWTH * recentlyBlocked);
     }
 
     private void serve(Runner runner) {
@@ -122,20 +147,19 @@ final class SubscriberDispatcher {
     }
 
     private synchronized @Nullable Task next(Runner runner) {
-        if (!runners.contains(runner) || runners.size() > target || waiting.isEmpty()) {
+        starting &= runner.task != null;
+        if (!runners.contains(runner) || runners.size() > target() || waiting.isEmpty()) {
             runners.remove(runner);
             return null;
         }
-        runner.started = true;
-        runner.turnBegunAt = platform.nanoTime();
-        return waiting.remove();
+        Task task = waiting.remove();
+        runner.task = task;
+        addRunner();
+        return task;
     }
 
     private void run(Task task) {
-        long begun = platform.nanoTime();
-        boolean more = task.turn.getAsBoolean();
-        task.slow = platform.nanoTime() - begun >= SLOW.toNanos();
-        if (more) {
+        if (task.turn.getAsBoolean()) {
             submit(task);
         }
     }

@@ -71,7 +71,7 @@ public final class Subscriptions {
     public Subscription subscribe(
             String stream, Filter filter, @Nullable String tenant, @Nullable String token, Subscriber subscriber) {
         checkFilter(stream, filter);
-        Request request = new Request(filter, tenant, bounded(token), subscriber);
+        Request request = new Request(filter, tenant, sanitized(token), subscriber);
         synchronized (this) {
             RunningFeed running = feeds.get(stream);
             if (running != null) {
@@ -91,11 +91,11 @@ public final class Subscriptions {
         }
     }
 
-    private static @Nullable String bounded(@Nullable String token) {
+    private static @Nullable String sanitized(@Nullable String token) {
         if (token == null || token.isEmpty()) {
             return null;
         }
-        return token.length() > ResumeTokens.MAX_LENGTH ? ResumeTokens.UNKNOWN : token;
+        return ResumeTokens.sanitize(token);
     }
 
     private void checkFilter(String stream, Filter filter) {

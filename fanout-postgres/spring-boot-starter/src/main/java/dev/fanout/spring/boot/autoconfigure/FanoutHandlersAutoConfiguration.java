@@ -6,6 +6,7 @@ import dev.fanout.spring.boot.internal.FanoutProperties;
 import dev.fanout.spring.boot.internal.HandlerChecks;
 import dev.fanout.spring.boot.internal.handlers.HandlerRegistry;
 import dev.fanout.spring.boot.internal.handlers.QueueConsumers;
+import dev.fanout.spring.boot.internal.handlers.SubscriberBeans;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -15,7 +16,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 
-/** Runs the application's {@code @FanoutProjection} and {@code @FanoutConsumer} beans. */
+/** Runs the application's {@code @FanoutProjection} and {@code @FanoutConsumer} beans, and its subscribers. */
 @AutoConfiguration(after = FanoutAutoConfiguration.class)
 @ConditionalOnProperty(name = "fanout.enabled", matchIfMissing = true)
 @ConditionalOnBean(Fanout.class)
@@ -33,6 +34,16 @@ public final class FanoutHandlersAutoConfiguration {
     @ConditionalOnSingleCandidate(Fanout.class)
     QueueConsumers fanoutQueueConsumers(Fanout<?> fanout, HandlerRegistry registry, FanoutProperties properties) {
         return new QueueConsumers(fanout, registry, properties);
+    }
+
+    @Bean
+    @ConditionalOnSingleCandidate(Fanout.class)
+    SubscriberBeans fanoutSubscriberBeans(
+            Fanout<?> fanout,
+            ConfigurableListableBeanFactory factory,
+            Environment environment,
+            FanoutProperties properties) {
+        return new SubscriberBeans(fanout, factory, environment, properties.shutdownTimeout());
     }
 
     @Bean

@@ -62,6 +62,8 @@ final class Application implements AutoCloseable {
     final Rollup totals = Rollup.named(
             TOTALS, event -> Contribution.to(Primary.region(event.entity()), DerivedStore.amountOf(event)));
 
+    final LocalCache cache = new LocalCache();
+
     final HistoryPolicy history;
 
     /** Whether the rollup was rebuilt after a history window may have removed events. */
@@ -155,6 +157,7 @@ final class Application implements AutoCloseable {
                 .keySet()
                 .forEach(key -> node.queue(QUEUE)
                         .register(InstanceSpec.of(key.get(0), key.get(1)).filter(Filter.type(key.get(1) + ".*"))));
+        cache.moveTo(node);
         node.start();
         node.queue(QUEUE)
                 .consume(ConsumerSpec.of(item ->

@@ -46,6 +46,7 @@ final class Oracle {
             }
         });
         compareInstances(status, findings);
+        findings.addAll(application.cache.differences(primary));
         if (!needsRebuild(status, Application.TOTALS) && !application.totalsAreIncomplete) {
             compareTotals(findings);
         }

@@ -10,8 +10,10 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Fanout;
 import dev.fanout.Filter;
 import dev.fanout.Settings;
+import dev.fanout.postgres.MigrationMode;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
+import dev.fanout.postgres.tests.kit.OwnProcess;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
@@ -19,11 +21,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the statements and notifications that subscriptions use. */
 @FanoutTest
+@Tag("long")
 class PostgresSubscriptionTest {
 
     private final TestDatabase database;
@@ -101,6 +106,37 @@ class PostgresSubscriptionTest {
         subscribe(node, token, new Recorder()).expect("INVALID_TOKEN");
         gate.countDown();
         blocked.expect("first:1", "RESTORE");
+    }
+
+    @Test
+    void the_appender_role_can_subscribe_and_gets_no_erased_payload() throws Exception {
+        database.execute(PostgresStore.script("subs"));
+        database.execute("create role subs_web login password 'x' in role subs_appender");
+        try (Fanout<Connection> node = inOwnSchema(pool);
+                HikariDataSource login = OwnProcess.pool(new String[] {database.jdbcUrl(), "subs_web"}, 2)) {
+            login.setPassword("x");
+            node.start();
+            try (Fanout<Connection> web = inOwnSchema(login)) {
+                Recorder blocked = subscribe(web, null, new Recorder(gate));
+                Recorder live = subscribe(web, null, new Recorder());
+                save(node, "first", "a");
+                live.expect("first:1", "a:1");
+                blocked.expect("first:1");
+                node.erase(order("a"));
+                live.expectLast("a:2 erased");
+                gate.countDown();
+                blocked.expect("first:1", "a:1 erased", "a:2 erased");
+            }
+        } finally {
+            database.execute("drop schema subs cascade; drop role subs_web, subs_reader, subs_appender, subs_runner");
+        }
+    }
+
+    private static Fanout<Connection> inOwnSchema(DataSource dataSource) {
+        return Fanout.builder(PostgresStore.builder(dataSource).schema("subs").migration(MigrationMode.VALIDATE).build())
+                .settings(Engines.BRISK)
+                .stream("orders", s -> s.entities("order").partitions(1))
+                .build();
     }
 
     private static Recorder subscribe(Fanout<?> fanout, String token, Recorder recorder) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.handlers;
 
+import dev.fanout.spring.boot.FanoutSubscriber;
 import dev.fanout.spring.boot.OnEvent;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
@@ -28,6 +29,10 @@ public final class HandlerHints implements ReflectiveProcessor {
         } else if (element instanceof Method method) {
             if (AnnotatedElementUtils.hasAnnotation(method, OnEvent.class)) {
                 registerHandler(hints, method, method.getDeclaringClass());
+            } else if (AnnotatedElementUtils.hasAnnotation(method, FanoutSubscriber.class)) {
+                registerHandler(hints, method, method.getDeclaringClass());
+                SubscriberMethod.gapMethods(method.getDeclaringClass(), method)
+                        .forEach(gap -> hints.registerMethod(gap, ExecutableMode.INVOKE));
             } else {
                 registerBean(hints, method.getReturnType());
             }

@@ -5,6 +5,7 @@ import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.Payload;
 import dev.fanout.Queue;
+import dev.fanout.Subscriber.Gap;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -23,7 +24,7 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ReflectionUtils;
 
-/** An {@code @OnEvent} or {@code @OnReset} method whose signature has been checked. */
+/** An annotated method, or a gap method, whose signature has been checked. */
 final class HandlerMethod {
 
     /** The parameter types that are not decoded from the payload. */
@@ -33,7 +34,8 @@ final class HandlerMethod {
     enum Role {
         PROJECTION,
         TRANSACTIONAL,
-        CONSUMER
+        CONSUMER,
+        SUBSCRIBER
     }
 
     private final Method method;
@@ -87,6 +89,23 @@ final class HandlerMethod {
         return new HandlerMethod(method, parameters);
     }
 
+    static HandlerMethod subscriber(HandlerBean bean, Class<?> owner, Method method) {
+        if (method.getReturnType() != void.class) {
+            throw bean.refused(method, "a subscriber's events are not retried or parked; return void");
+        }
+        return onEvent(bean, owner, method, Role.SUBSCRIBER);
+    }
+
+    static HandlerMethod onGap(HandlerBean bean, Class<?> owner, Method method) {
+        checkCallable(bean, owner, method);
+        List<Type> parameters = List.of(method.getGenericParameterTypes());
+        if (method.getReturnType() != void.class || !(parameters.isEmpty() || parameters.equals(List.of(Gap.class)))) {
+            throw bean.refused(
+                    method, "a gap method must return void and take no parameter other than a Subscriber.Gap");
+        }
+        return new HandlerMethod(method, parameters);
+    }
+
     private static void checkCallable(HandlerBean bean, Class<?> owner, Method method) {
         if (Arrays.stream(method.getParameterTypes())
                 .anyMatch(type -> type.getName().equals("kotlin.coroutines.Continuation"))) {
@@ -129,6 +148,12 @@ final class HandlerMethod {
 
     Method method() {
         return method;
+    }
+
+    /** Returns the type that the payload is decoded to, or null if the method takes no decoded payload. */
+    @Nullable
+    Type payloadType() {
+        return parameters.stream().filter(type -> !SUPPLIED.contains(type)).findFirst().orElse(null);
     }
 
     /** Returns the form of this method that goes through the bean's proxy, if it has one. */
@@ -178,6 +203,11 @@ final class HandlerMethod {
     /** Calls an {@code @OnReset} method. */
     void reset(Object instance, @Nullable Connection tx) throws Exception {
         invoke(instance, parameters.isEmpty() ? new Object[0] : new @Nullable Object[] {tx});
+    }
+
+    /** Calls a subscriber's gap method. */
+    void gap(Object instance, Gap gap) throws Exception {
+        invoke(instance, parameters.isEmpty() ? new Object[0] : new Object[] {gap});
     }
 
     private static @Nullable Object argument(Type type, Event event, @Nullable Object context) {

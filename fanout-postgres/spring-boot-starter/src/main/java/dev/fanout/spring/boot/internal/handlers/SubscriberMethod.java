@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import dev.fanout.CodecException;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.Fanout;
+import dev.fanout.Filter;
+import dev.fanout.Subscriber;
+import dev.fanout.Subscription;
+import dev.fanout.spring.boot.FanoutEvent;
+import dev.fanout.spring.boot.FanoutSubscriber;
+import java.lang.reflect.Method;
+import java.lang.reflect.Type;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.core.MethodIntrospector;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.util.ReflectionUtils.MethodFilter;
+
+/** A checked {@link FanoutSubscriber} method with its gap method. */
+final class SubscriberMethod implements Subscriber {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SubscriberMethod.class);
+
+    /** Is no valid token, so the engine begins with a gap, and repeats it until the gap method succeeds. */
+    private static final String NO_POSITION = "0";
+
+    private final Fanout<?> fanout;
+    private final HandlerBean bean;
+    private final Object instance;
+    private final HandlerMethod handler;
+    private final HandlerMethod gapHandler;
+    private final @Nullable Type payload;
+    private final String stream;
+    private final Filter filter;
+    private final @Nullable String tenant;
+
+    SubscriberMethod(Fanout<?> fanout, HandlerBean bean, Method method) {
+        FanoutSubscriber annotation = annotationOf(method);
+        if (!bean.factory().isSingleton(bean.name())) {
+            throw bean.refused(method, "a subscription calls one object; make the bean a singleton");
+        }
+        this.fanout = fanout;
+        this.bean = bean;
+        this.instance = bean.instance();
+        this.handler = HandlerMethod.subscriber(bean, bean.type(), method).invocableOn(bean, instance);
+        List<Method> gapMethods = gapMethods(bean.type(), method);
+        if (gapMethods.size() != 1) {
+            throw bean.refused(
+                    method,
+                    "onGap must name exactly one method of the bean, but " + gapMethods.size() + " are called '"
+                            + annotation.onGap() + "'; add one that discards what the bean has derived from the stream");
+        }
+        this.gapHandler = HandlerMethod.onGap(bean, bean.type(), gapMethods.get(0)).invocableOn(bean, instance);
+        this.payload = handler.payloadType();
+        this.stream = bean.text("stream", annotation.stream());
+        this.filter = filter(bean, method, annotation.types(), payload);
+        String only = bean.attribute("tenant", annotation.tenant(), text -> text.isEmpty() ? text : EntityRef.checkTenant(text));
+        this.tenant = only.isEmpty() ? null : only;
+        try {
+            if (payload != null) {
+                fanout.codec().checkDecodable(payload);
+            }
+        } catch (CodecException undecodable) {
+            throw bean.refused(method, String.valueOf(undecodable.getMessage()));
+        }
+    }
+
+    private static FanoutSubscriber annotationOf(Method method) {
+        return Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(method, FanoutSubscriber.class));
+    }
+
+    /** Lists the methods that have the name of a subscriber's gap method. */
+    static List<Method> gapMethods(Class<?> owner, Method subscriber) {
+        String name = annotationOf(subscriber).onGap();
+        MethodFilter named = candidate -> candidate.getName().equals(name);
+        return List.copyOf(MethodIntrospector.selectMethods(owner, named));
+    }
+
+    private static Filter filter(HandlerBean bean, Method method, String[] types, @Nullable Type payload) {
+        String[] patterns = Arrays.stream(types).map(type -> bean.text("types", type)).toArray(String[]::new);
+        if (patterns.length == 0 && payload != null) {
+            FanoutEvent event = AnnotatedElementUtils.findMergedAnnotation(
+                    ResolvableType.forType(payload).toClass(), FanoutEvent.class);
+            patterns = event == null ? patterns : new String[] {event.type().replace("*", "\\*")};
+        }
+        try {
+            return patterns.length == 0 || List.of(patterns).contains("*")
+                    ? Filter.anyType()
+                    : Filter.type(patterns[0], patterns);
+        } catch (IllegalArgumentException invalid) {
+            throw bean.refused(method, invalid.getMessage() + "; correct the attribute types");
+        }
+    }
+
+    /** Subscribes, and then calls the gap method. The monitor holds back events until that has returned. */
+    Subscription start() {
+        Subscription first;
+        synchronized (this) {
+            first = subscribe(null);
+            try {
+                gapHandler.gap(instance, Gap.LATE_START);
+                return first;
+            } catch (Exception failure) {
+                LOG.warn("{}: its gap method failed, and is called again in the background", bean, failure);
+                first.stop(Duration.ZERO);
+            }
+        }
+        return subscribe(NO_POSITION);
+    }
+
+    private Subscription subscribe(@Nullable String token) {
+        try {
+            return fanout.subscribe(stream, filter, tenant, token, this);
+        } catch (IllegalArgumentException invalid) {
+            throw bean.refused(handler.method(), String.valueOf(invalid.getMessage()));
+        }
+    }
+
+    @Override
+    public synchronized void onEvent(Event event, String token) throws Exception {
+        if (event.erased() && payload != null) {
+            gapHandler.gap(instance, Gap.ERASURE);
+        } else {
+            handler.handle(instance, event, null);
+        }
+    }
+
+    @Override
+    public synchronized void onGap(Gap gap, String token) throws Exception {
+        gapHandler.gap(instance, gap == Gap.INVALID_TOKEN ? Gap.LATE_START : gap);
+    }
+
+    @Override
+    public String toString() {
+        return bean + ", method " + HandlerBean.signature(handler.method());
+    }
+}
