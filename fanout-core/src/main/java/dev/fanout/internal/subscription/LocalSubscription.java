@@ -205,8 +205,7 @@ final class LocalSubscription implements Subscription {
     }
 
     private void failed(String method, Throwable failure) {
-        if (record("a subscriber's " + method + " threw "
-                + failure.getClass().getName())) {
+        if (record("a subscriber's " + method + " threw " + failure.getClass().getName())) {
             config.warnings()
                     .warn(
                             LOG,

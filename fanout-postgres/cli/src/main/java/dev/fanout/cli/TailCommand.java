@@ -45,7 +45,7 @@ final class TailCommand implements Action {
         position = page.next();
         if (page.gap()) {
             session.output()
-                    .note("gap: records are missing here; retention removed them, or the database was restored");
+                    .note("gap: records may be missing here, because of retention or a database restore");
         }
         for (Inspector.Published published : page.records()) {
             Event event = published.event();

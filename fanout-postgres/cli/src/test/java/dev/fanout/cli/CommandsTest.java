@@ -418,6 +418,10 @@ class CommandsTest {
                     .extracting(line -> line.at("/event/entity/id").asString())
                     .containsExactly("a", "b");
             assertThat(tail.out.toString(UTF_8)).contains("0.12345678901234567890123");
+
+            assertThat(tail.err.toString(UTF_8)).doesNotContain("gap");
+            app.fanout.restored();
+            eventually(() -> tail.err.toString(UTF_8).contains("gap: records"));
         }
         assertThat(run("tail assets -n 1 --no-follow --json")
                         .exits(0)

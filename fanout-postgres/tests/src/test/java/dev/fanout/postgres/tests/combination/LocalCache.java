@@ -19,7 +19,8 @@ import java.util.Set;
 final class LocalCache implements Subscriber {
 
     /** Some seeds have a small buffer. The token of a subscription with a pending gap is invalid. */
-    private static final Set<Gap> POSSIBLE = EnumSet.of(Gap.RETENTION, Gap.TOO_SLOW, Gap.EXPIRED_TOKEN, Gap.INVALID_TOKEN);
+    private static final Set<Gap> POSSIBLE =
+            EnumSet.of(Gap.RETENTION, Gap.TOO_SLOW, Gap.EXPIRED_TOKEN, Gap.INVALID_TOKEN);
 
     private final Map<EntityRef, Long> amounts = new HashMap<>();
     private final Map<EntityRef, Long> versions = new HashMap<>();
@@ -40,7 +41,8 @@ final class LocalCache implements Subscriber {
     public synchronized void onEvent(Event event, String next) {
         Long previous = versions.put(event.entity(), event.version());
         if (previous != null && event.version() != previous + 1) {
-            faults.add("the subscriber got version " + event.version() + " of " + event.entity() + " after " + previous);
+            faults.add(
+                    "the subscriber got version " + event.version() + " of " + event.entity() + " after " + previous);
         }
         if (event.deleted()) {
             amounts.remove(event.entity());
@@ -65,7 +67,8 @@ final class LocalCache implements Subscriber {
         for (EntityRef entity : Primary.ENTITIES) {
             Long cached = amounts.get(entity);
             if (!Objects.equals(cached, primary.amount(entity)) && !(cached == null && hadGap)) {
-                differences.add("the cache has " + cached + " for " + entity + ", and the primary has " + primary.amount(entity));
+                differences.add("the cache has " + cached + " for " + entity + ", and the primary has "
+                        + primary.amount(entity));
             }
         }
         return differences;

@@ -353,8 +353,11 @@ class MemorySubscriptionTest {
         Recorder late = new Recorder();
         other.subscribe("users", ALL, late);
         String token = subscription.token();
-        assertThat(other.subscribe("orders", ALL, null, token, new Recorder()).token()).isEqualTo(token);
-        assertThat(other.subscribe("orders", ALL, null, "a\r\nb", new Recorder()).token()).matches("\\w+");
+        assertThat(other.subscribe("orders", ALL, null, token, new Recorder()).token())
+                .isEqualTo(token);
+        assertThat(other.subscribe("orders", ALL, null, "a\r\nb", new Recorder())
+                        .token())
+                .matches("\\w+");
         save(node, "a");
         eventually(() -> assertThat(subscription.staleness()).isGreaterThan(Duration.ofMillis(100)));
 

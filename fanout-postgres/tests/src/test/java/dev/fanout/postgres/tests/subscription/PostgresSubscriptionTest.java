@@ -133,7 +133,10 @@ class PostgresSubscriptionTest {
     }
 
     private static Fanout<Connection> inOwnSchema(DataSource dataSource) {
-        return Fanout.builder(PostgresStore.builder(dataSource).schema("subs").migration(MigrationMode.VALIDATE).build())
+        return Fanout.builder(PostgresStore.builder(dataSource)
+                        .schema("subs")
+                        .migration(MigrationMode.VALIDATE)
+                        .build())
                 .settings(Engines.BRISK)
                 .stream("orders", s -> s.entities("order").partitions(1))
                 .build();

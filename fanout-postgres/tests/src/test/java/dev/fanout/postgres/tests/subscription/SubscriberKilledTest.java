@@ -56,7 +56,8 @@ class SubscriberKilledTest {
                     .results()
                     .toList();
             Recorder client = new Recorder();
-            survivor.subscribe("orders", Filter.anyType(), null, sent.get(sent.size() - 1).group(2), client);
+            survivor.subscribe(
+                    "orders", Filter.anyType(), null, sent.get(sent.size() - 1).group(2), client);
             eventually(() -> {
                 List<String> received = new ArrayList<>();
                 sent.forEach(line -> received.add(line.group(1)));

@@ -30,9 +30,8 @@ final class SubscriberProcess {
     }
 
     static Fanout<Connection> engine(DataSource dataSource) {
-        return Fanout.builder(PostgresStore.of(dataSource))
-                .settings(Engines.BRISK)
-                .stream("orders", s -> s.entities("order").partitions(4))
+        return Fanout.builder(PostgresStore.of(dataSource)).settings(Engines.BRISK).stream(
+                        "orders", s -> s.entities("order").partitions(4))
                 .build();
     }
 }

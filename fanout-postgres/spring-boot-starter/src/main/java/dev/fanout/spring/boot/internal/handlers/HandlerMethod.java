@@ -153,7 +153,10 @@ final class HandlerMethod {
     /** Returns the type that the payload is decoded to, or null if the method takes no decoded payload. */
     @Nullable
     Type payloadType() {
-        return parameters.stream().filter(type -> !SUPPLIED.contains(type)).findFirst().orElse(null);
+        return parameters.stream()
+                .filter(type -> !SUPPLIED.contains(type))
+                .findFirst()
+                .orElse(null);
     }
 
     /** Returns the form of this method that goes through the bean's proxy, if it has one. */

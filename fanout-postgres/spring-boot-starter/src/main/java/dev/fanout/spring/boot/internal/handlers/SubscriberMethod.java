@@ -56,13 +56,16 @@ final class SubscriberMethod implements Subscriber {
             throw bean.refused(
                     method,
                     "onGap must name exactly one method of the bean, but " + gapMethods.size() + " are called '"
-                            + annotation.onGap() + "'; add one that discards what the bean has derived from the stream");
+                            + annotation.onGap()
+                            + "'; add one that discards what the bean has derived from the stream");
         }
-        this.gapHandler = HandlerMethod.onGap(bean, bean.type(), gapMethods.get(0)).invocableOn(bean, instance);
+        this.gapHandler =
+                HandlerMethod.onGap(bean, bean.type(), gapMethods.get(0)).invocableOn(bean, instance);
         this.payload = handler.payloadType();
         this.stream = bean.text("stream", annotation.stream());
         this.filter = filter(bean, method, annotation.types(), payload);
-        String only = bean.attribute("tenant", annotation.tenant(), text -> text.isEmpty() ? text : EntityRef.checkTenant(text));
+        String only = bean.attribute(
+                "tenant", annotation.tenant(), text -> text.isEmpty() ? text : EntityRef.checkTenant(text));
         this.tenant = only.isEmpty() ? null : only;
         try {
             if (payload != null) {
@@ -85,7 +88,8 @@ final class SubscriberMethod implements Subscriber {
     }
 
     private static Filter filter(HandlerBean bean, Method method, String[] types, @Nullable Type payload) {
-        String[] patterns = Arrays.stream(types).map(type -> bean.text("types", type)).toArray(String[]::new);
+        String[] patterns =
+                Arrays.stream(types).map(type -> bean.text("types", type)).toArray(String[]::new);
         if (patterns.length == 0 && payload != null) {
             FanoutEvent event = AnnotatedElementUtils.findMergedAnnotation(
                     ResolvableType.forType(payload).toClass(), FanoutEvent.class);

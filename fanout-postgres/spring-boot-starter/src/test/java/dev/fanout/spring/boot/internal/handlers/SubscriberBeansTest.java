@@ -82,7 +82,9 @@ class SubscriberBeansTest {
                         await().atMost(TIMEOUT).until(() -> calls.size() == 2);
 
                         cache.entries.put(order, "old");
-                        append(context, Append.to(new EntityRef("acme", "order", "2")).event("order.placed", new Placed("2")));
+                        append(
+                                context,
+                                Append.to(new EntityRef("acme", "order", "2")).event("order.placed", new Placed("2")));
                         append(context, Append.to(order).event("order.paid", 1).event("order.placed", new Placed("1")));
                         await().atMost(TIMEOUT).until(() -> cache.entries.isEmpty() && calls.size() == 3);
                         engine(context).erase(order);
@@ -116,6 +118,7 @@ class SubscriberBeansTest {
         RuntimeHints hints = new RuntimeHints();
         new HandlerHints()
                 .registerReflectionHints(hints.reflection(), Typed.class.getDeclaredMethod("placed", Placed.class));
-        assertThat(RuntimeHintsPredicates.reflection().onMethod(Typed.class, "missed")).accepts(hints);
+        assertThat(RuntimeHintsPredicates.reflection().onMethod(Typed.class, "missed"))
+                .accepts(hints);
     }
 }
