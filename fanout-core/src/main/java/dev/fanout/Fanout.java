@@ -13,6 +13,7 @@ import dev.fanout.internal.admin.EntityHistoryReader;
 import dev.fanout.internal.admin.Eraser;
 import dev.fanout.internal.admin.StreamDeletion;
 import dev.fanout.internal.admin.TenantEventReader;
+import dev.fanout.internal.admin.TimerScheduler;
 import dev.fanout.internal.append.AppendPlan;
 import dev.fanout.internal.append.FanoutInterceptorChain;
 import dev.fanout.internal.engine.Engine;
@@ -22,6 +23,7 @@ import dev.fanout.spi.Appends.Work;
 import dev.fanout.spi.Causes;
 import dev.fanout.spi.Store;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -167,6 +169,56 @@ public final class Fanout<T> implements AutoCloseable {
         List<Appended> appended = plan.appended(engine.store().appends().append(tx, plan.inLockOrder()));
         engine.appended(false);
         return appended;
+    }
+
+    /**
+     * Schedules an append in the application's transaction, and replaces the tenant's timer with the same key. The timer
+     * exists if and only if that transaction commits. A running node then deletes it and appends its events in one
+     * transaction: exactly once, and never early by the database's clock.
+     *
+     * <p>The append is validated and encoded now, and routed to the streams that exist when it fires. If the entity is
+     * deleted by then, the timer is dropped. Does nothing while the calling projection applies a {@linkplain
+     * Event#replayed() replayed} event.
+     *
+     * @param tx the application's open transaction
+     * @param key identifies the timer within the tenant of the append's entity; 1 to 600 characters
+     * @param dueAt when to append; a time in the past fires at once
+     * @param append the entity and its events, without a state, an expected version or a source version
+     * @throws AppendRefusedException if the append is invalid or cannot be scheduled, or {@code tx} is not an open,
+     *     writable transaction
+     * @throws IllegalArgumentException if the key is invalid, or the time is not within the years 1970 to 9998
+     */
+    public void schedule(T tx, String key, Instant dueAt, Append append) {
+        List<Append> batch = List.of(Objects.requireNonNull(append, "append"));
+        new TimerScheduler<>(engine).schedule(tx, key, dueAt, append, () -> plan(tx, batch));
+    }
+
+    /**
+     * Cancels a timer of the default tenant.
+     *
+     * @param tx the application's open transaction
+     * @param key the timer's key
+     * @return whether the timer was still waiting
+     * @see #cancel(Object, String, String)
+     */
+    public boolean cancel(T tx, String key) {
+        return cancel(tx, EntityRef.DEFAULT_TENANT, key);
+    }
+
+    /**
+     * Cancels a timer in the application's transaction. If a node is firing the timer, waits for that transaction. Does
+     * nothing while the calling projection applies a {@linkplain Event#replayed() replayed} event.
+     *
+     * @param tx the application's open transaction
+     * @param tenant the tenant of the timer's entity
+     * @param key the timer's key
+     * @return true if the timer was still waiting, and never fires if {@code tx} commits; false if it has fired or does
+     *     not exist
+     * @throws AppendRefusedException if {@code tx} is not an open, writable transaction
+     * @throws IllegalArgumentException if the tenant or the key is invalid
+     */
+    public boolean cancel(T tx, String tenant, String key) {
+        return new TimerScheduler<>(engine).cancel(tx, tenant, key);
     }
 
     /**
@@ -491,8 +543,8 @@ public final class Fanout<T> implements AutoCloseable {
     }
 
     /**
-     * Erases an entity's data for good: its state, the payloads, headers and idempotency keys of its events, and the
-     * stored failure causes. Each event becomes an {@linkplain Event#erased() erased tombstone} with the same version,
+     * Erases an entity's data for good: its state and timers, the payloads, headers and idempotency keys of its events,
+     * and the stored failure causes. Each event becomes an {@linkplain Event#erased() erased tombstone} with the same version,
      * and one more tombstone goes to every stream that the entity has reached. The tombstones reach every child
      * and queue instance that may hold the entity, whatever its filter, and a parked entity is requeued.
      *

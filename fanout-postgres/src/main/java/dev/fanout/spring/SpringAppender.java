@@ -4,11 +4,14 @@ package dev.fanout.spring;
 import dev.fanout.Append;
 import dev.fanout.AppendRefusedException;
 import dev.fanout.Appended;
+import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.VersionConflictException;
 import java.sql.Connection;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import javax.sql.DataSource;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
@@ -89,10 +92,52 @@ public final class SpringAppender {
      * @throws AppendRefusedException if an append is invalid, or the thread has no active, writable transaction
      */
     public List<Appended> append(List<Append> batch) {
+        return inTransaction(tx -> fanout.append(tx, batch));
+    }
+
+    /**
+     * Schedules an append, like {@link Fanout#schedule}.
+     *
+     * @param key identifies the timer within the tenant of the append's entity
+     * @param dueAt when to append
+     * @param append the entity and its events, without a state or a version
+     * @throws AppendRefusedException if the append is invalid, or the thread has no active, writable transaction
+     */
+    public void schedule(String key, Instant dueAt, Append append) {
+        inTransaction(tx -> {
+            fanout.schedule(tx, key, dueAt, append);
+            return key;
+        });
+    }
+
+    /**
+     * Cancels a timer of the default tenant.
+     *
+     * @param key the timer's key
+     * @return whether the timer was still waiting
+     * @throws AppendRefusedException if the thread has no active, writable transaction
+     */
+    public boolean cancel(String key) {
+        return cancel(EntityRef.DEFAULT_TENANT, key);
+    }
+
+    /**
+     * Cancels a timer, like {@link Fanout#cancel(Object, String, String)}.
+     *
+     * @param tenant the tenant of the timer's entity
+     * @param key the timer's key
+     * @return whether the timer was still waiting
+     * @throws AppendRefusedException if the thread has no active, writable transaction
+     */
+    public boolean cancel(String tenant, String key) {
+        return inTransaction(tx -> fanout.cancel(tx, tenant, key));
+    }
+
+    private <R> R inTransaction(Function<Connection, R> work) {
         transactions.join();
         Connection tx = DataSourceUtils.getConnection(dataSource);
         try {
-            return fanout.append(tx, batch);
+            return work.apply(tx);
         } finally {
             DataSourceUtils.releaseConnection(tx, dataSource);
         }

@@ -7,13 +7,16 @@ import dev.fanout.Event;
 import dev.fanout.spi.Appends;
 import dev.fanout.spi.Cursors;
 import dev.fanout.spi.Layout;
+import dev.fanout.spi.internal.Timers;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.spi.ForwardingStore;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -76,6 +79,21 @@ public final class AppendRecorder<T> extends ForwardingStore<T> {
         return store.database().history(entity);
     }
 
+    /** {@return the due times of the default tenant's timers, by key} The recorder never fires them. */
+    public Map<String, Instant> timers() {
+        return timers(EntityRef.DEFAULT_TENANT);
+    }
+
+    /**
+     * Returns a tenant's timers.
+     *
+     * @param tenant the tenant
+     * @return the due times by key
+     */
+    public Map<String, Instant> timers(String tenant) {
+        return store.database().timers(tenant);
+    }
+
     @Override
     public Appends<T> appends() {
         return appends;
@@ -88,7 +106,12 @@ public final class AppendRecorder<T> extends ForwardingStore<T> {
     }
 
     /** Appends in its own transactions and ignores the caller's handle. */
-    private final class Recording implements Appends<T> {
+    private final class Recording implements Timers.Provider<T> {
+
+        @Override
+        public Timers<T> timers() {
+            return new RecordingTimers<>(store);
+        }
 
         @Override
         public List<Result> append(T tx, List<EntityAppend> batch) {

@@ -8,10 +8,12 @@ import dev.fanout.internal.engine.ErasureMonitor;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Erasures;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.internal.Timers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Erases an entity or a tenant on the caller's thread. Needs no declarations and no running node. Keeps no position: a
@@ -29,20 +31,22 @@ public final class Eraser {
         this.engine = engine;
     }
 
-    /** Erases an entity, and returns whether it exists. */
+    /** Erases an entity, and returns whether it has events or had timers. */
     public boolean erase(EntityRef entity) {
+        boolean hadTimers = eraseTimers(entity.tenant(), entity) > 0;
         boolean exists = eraseBatch(List.of(entity)).existing() > 0;
         if (exists) {
             cleanUp(entity.tenant());
             LOG.info("erased entity={}", entity);
         }
-        return exists;
+        return exists || hadTimers;
     }
 
     /** Erases all entities of a tenant, and returns the final progress. */
     public Progress eraseTenant(String tenant, Consumer<? super Progress> watcher) {
         Platform platform = engine.store().platform();
         long begun = platform.nanoTime();
+        eraseTimers(tenant, null);
         long total = erasures().count(tenant);
         long done = 0;
         List<EntityRef> page = erasures().entities(tenant, Optional.empty(), BATCH_SIZE);
@@ -66,6 +70,13 @@ public final class Eraser {
     /** An import that lost its stored position would start again, and bring the erased rows back. */
     private static boolean isApplicationData(EntityRef entity) {
         return !entity.type().equals(BaselineImport.TYPE);
+    }
+
+    /** MUST precede the erasure: a timer could otherwise create an entity that the erasure has passed over. */
+    private long eraseTimers(String tenant, @Nullable EntityRef entity) {
+        return Timers.of(engine.requireOpen())
+                .map(timers -> timers.erase(tenant, entity))
+                .orElse(0L);
     }
 
     private Erasures.Batch eraseBatch(List<EntityRef> entities) {

@@ -5,8 +5,10 @@ import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.runtime.HangListener;
+import dev.fanout.internal.runtime.ReplayScope;
 import dev.fanout.spi.Platform;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -60,7 +62,7 @@ public final class ProjectionInvoker {
         try (CallWatchdog callWatchdog = new CallWatchdog(platform, timeout, idleTimeLeft, hangListener)) {
             callWatchdog.begin();
             try {
-                DeliveryResult deliveryResult = DeliveryResult.of(events, projection.apply(delivered(events)));
+                DeliveryResult deliveryResult = apply(delivered(events), projection);
                 return callWatchdog.end() && deliveryResult.failure() != null
                         ? deliveryResult.withCause(callWatchdog.timeoutException(null))
                         : deliveryResult;
@@ -68,6 +70,27 @@ public final class ProjectionInvoker {
                 return DeliveryResult.failed(callWatchdog.end() ? callWatchdog.timeoutException(failure) : failure);
             }
         }
+    }
+
+    /** Passes replayed and new events in separate calls, so that timers are ignored for exactly the replayed ones. */
+    private static DeliveryResult apply(List<Event> events, ProjectionCall projection) throws Exception {
+        if (events.stream().noneMatch(Event::replayed)) {
+            return DeliveryResult.of(events, projection.apply(events));
+        }
+        List<Outcome> outcomes = new ArrayList<>(events.size());
+        while (outcomes.size() < events.size()) {
+            boolean replayed = events.get(outcomes.size()).replayed();
+            List<Event> run = events.subList(outcomes.size(), events.size()).stream()
+                    .takeWhile(event -> event.replayed() == replayed)
+                    .toList();
+            DeliveryResult result = DeliveryResult.of(
+                    run, replayed ? ReplayScope.call(() -> projection.apply(run)) : projection.apply(run));
+            outcomes.addAll(result.outcomes());
+            if (result.failure() != null) {
+                break;
+            }
+        }
+        return DeliveryResult.of(events, outcomes);
     }
 
     private List<Event> delivered(List<Event> events) {

@@ -521,6 +521,14 @@ public final class Engine<T> {
         }
     }
 
+    /** Notifies the local node of a timer whose commit is still to come. */
+    public void timerScheduled(Duration dueIn) {
+        LocalNode<T> node = running;
+        if (node != null) {
+            node.timerScheduled(dueIn);
+        }
+    }
+
     /** Reads the current lag of all lanes and children. */
     public Status status() {
         requireOpen();

@@ -37,6 +37,7 @@ import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.Wakes;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -70,6 +71,8 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     private final RebuildWorkerFactory<T> rebuilds;
     private final Housekeeping<T> housekeeping;
     private final ErasureMonitor erasureMonitor;
+    private final TimerWorker<T> timerWorker;
+    private final WorkerRunner timers;
 
     private volatile LeasableResources<T> leasableResources;
     private final AtomicBoolean stale = new AtomicBoolean();
@@ -120,6 +123,8 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         this.relays = new LocalRelays(context);
         this.rebuilds = new RebuildWorkerFactory<>(store, engineConfig, childRegistry, new RevokedLeaseTracker());
         this.housekeeping = new Housekeeping<>(context, childRegistry, onRestore);
+        this.timerWorker = new TimerWorker<>(store, settings, this::layout, () -> appended(WakeSource.LOCAL));
+        this.timers = context.runner(timerWorker);
         this.erasureMonitor = new ErasureMonitor(store, settings, onErasure, this::notifyWorkersOfErasure);
         ChildRuntimeCache<T> childRuntimeCache = new ChildRuntimeCache<>(
                 store,
@@ -155,6 +160,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         membership.onJoined(this::reconcileSoon);
         heartbeat.signal();
         monitoring.signal();
+        timers.signal();
     }
 
     /**
@@ -181,6 +187,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
      * handler does not end in time, the node does not leave, and other nodes wait for its lease to expire.
      */
     private boolean shutDown(long deadline, Runnable stopListening) {
+        Future<?> firing = timers.stop();
         drainChildren(deadline - Engine.SHUTDOWN_GRACE.toNanos());
         Future<?> pruning = housekeeping.stop();
         Future<?> passes = reconciling.stop();
@@ -193,6 +200,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
             inTime &= runAsync("release leases", reconciler::releaseAll, graceDeadline);
         }
         inTime &= await(pruning, deadline);
+        inTime &= await(firing, deadline);
         inTime &= runAsync("stop listening", stopListening, graceDeadline);
         inTime &= await(heartbeat.stop(), graceDeadline);
         return inTime && runAsync("leave", membership::leave, graceDeadline);
@@ -275,6 +283,12 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
 
     void appended(WakeSource source) {
         relays.notified(source);
+    }
+
+    void timerScheduled(Duration dueIn) {
+        if (timerWorker.expect(dueIn)) {
+            timers.signal();
+        }
     }
 
     void expectCommit() {

@@ -30,6 +30,7 @@ import picocli.CommandLine.Option;
             TailCommand.class,
             RepartitionCommand.class,
             HistoryPolicyCommand.class,
+            CancelTimerCommand.class,
             EraseCommand.class,
             RestoredCommand.class,
             SchemaCommands.Migrate.class,

@@ -94,6 +94,10 @@ grant select, insert, update, delete on ${schema}.audit_run, ${schema}.audit_fin
 grant select on ${schema}.rate_limits to ${roles}_reader;
 grant select, insert, update, delete on ${schema}.rate_limit, ${schema}.rate_schedule to ${roles}_appender;
 
+-- Timers. A reader sees their keys, entities and due times.
+grant select on ${schema}.timers to ${roles}_reader;
+grant select, insert, update, delete on ${schema}.timer to ${roles}_appender, ${roles}_runner;
+
 -- A runner terminates the backend of a dead runner that blocks it. This is allowed within one login role. If runners log in as
 -- different roles, also run:
 -- grant pg_signal_backend to ${roles}_runner.

@@ -231,6 +231,19 @@ final class LogTable {
                                 logRow.tenantSequence())));
     }
 
+    /** Makes a stream's records older, but moves none beyond {@code oldest}. */
+    void ageUntil(int stream, Duration by, Instant oldest) {
+        partitions.forEach((at, rows) -> {
+            for (LogRow row : at.stream() == stream ? List.copyOf(rows.values()) : List.<LogRow>of()) {
+                if (row.committedAt().isAfter(oldest)) {
+                    Instant aged = row.committedAt().minus(by);
+                    Instant time = aged.isAfter(oldest) ? aged : oldest;
+                    undoLog.put(rows, row.position(), new LogRow(row.position(), time, row.event(), row.tenantSequence()));
+                }
+            }
+        });
+    }
+
     /** Deletes a range of records regardless of age. */
     long remove(StreamPartition at, long from, long to) {
         NavigableMap<Long, LogRow> rows = partition(at);

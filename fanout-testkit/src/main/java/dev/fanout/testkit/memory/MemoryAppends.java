@@ -5,13 +5,14 @@ import dev.fanout.Entity;
 import dev.fanout.EntityRef;
 import dev.fanout.spi.Appends;
 import dev.fanout.spi.Layout;
+import dev.fanout.spi.internal.Timers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
 /** Implements {@link Appends} in memory. */
-final class MemoryAppends implements Appends<MemoryTransaction> {
+final class MemoryAppends implements Timers.Provider<MemoryTransaction> {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -36,6 +37,11 @@ final class MemoryAppends implements Appends<MemoryTransaction> {
             wake(tx, batch, results);
             return results;
         });
+    }
+
+    @Override
+    public Timers<MemoryTransaction> timers() {
+        return new MemoryTimers(database, nodeConnection);
     }
 
     private void wake(MemoryTransaction tx, List<EntityAppend> batch, List<Result> results) {

@@ -7,13 +7,16 @@ import dev.fanout.StoreUnavailableException;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.Timers;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BinaryOperator;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -51,6 +54,7 @@ public final class MemoryDatabase {
     final ProblemTable problems = new ProblemTable(undoLog);
     final AuditTable audits = new AuditTable(undoLog);
     final RateLimitTable rateLimits = new RateLimitTable(undoLog);
+    final TimerTable timers = new TimerTable(undoLog);
     final QueueTable queues = new QueueTable(undoLog);
     final ClaimTable claims = new ClaimTable(undoLog, queues);
     final RebuildTable rebuilds = new RebuildTable(undoLog);
@@ -341,5 +345,45 @@ public final class MemoryDatabase {
         log.age(partition, to, by);
         undoLog.commit();
         undoLog.flush();
+    }
+
+    /**
+     * Makes the waiting timers and delayed records due earlier, without changing the clock. Running nodes may not notice;
+     * application tests call {@code TestTime.advance} instead.
+     *
+     * @param by how much earlier
+     */
+    public synchronized void advanceTime(Duration by) {
+        Instant now = clock.instant();
+        timers.advance(by);
+        layout.layout().attachments().stream()
+                .filter(child -> !child.delay().isZero())
+                .collect(Collectors.toMap(
+                        Layout.Attachment::stream,
+                        Layout.Attachment::delay,
+                        BinaryOperator.<Duration>maxBy(Comparator.naturalOrder())))
+                .forEach((stream, longestDelay) -> log.ageUntil(stream, by, now.minus(longestDelay)));
+        undoLog.commit();
+        undoLog.flush();
+    }
+
+    /** {@return the number of timers whose next attempt is due} */
+    public synchronized long dueTimers() {
+        return timers.all()
+                .filter(row -> !row.fireAt().isAfter(clock.instant()))
+                .count();
+    }
+
+    /**
+     * Returns a tenant's committed timers.
+     *
+     * @param tenant the tenant
+     * @return the due times by key
+     */
+    public synchronized Map<String, Instant> timers(String tenant) {
+        return timers.all()
+                .map(TimerTable.TimerRow::timer)
+                .filter(timer -> timer.key().tenant().equals(tenant))
+                .collect(Collectors.toUnmodifiableMap(timer -> timer.key().name(), Timers.Timer::dueAt));
     }
 }

@@ -79,6 +79,7 @@ final class MemoryDistances implements Distances, AuditRecords.Provider, RateLim
         List<Status.Problem> problems = new ArrayList<>(database.problems.current(now));
         problems.addAll(database.rebuilds.problems(database.layout.layout().attachments()));
         problems.addAll(database.audits.problems(now));
+        problems.addAll(database.timers.problems(now));
         return problems;
     }
 

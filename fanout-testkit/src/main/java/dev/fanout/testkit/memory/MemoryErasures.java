@@ -66,6 +66,7 @@ final class MemoryErasures implements Erasures, ErasureEvidence {
             tx.commit(true, () -> {
                 record(entity, row);
                 database.audits.erase(entity);
+                database.timers.removeIf(timer -> timer.timer().entity().equals(entity));
                 database.entities.rewrite(entity, event -> tombstone(event.id(), entity, event.routes()));
             });
         }

@@ -3,7 +3,10 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.AppendRefusedException;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.spi.internal.Timers;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -26,6 +29,7 @@ public final class MemoryTransaction implements AutoCloseable {
 
     final OutboxTable.OutboxWrites outbox = new OutboxTable.OutboxWrites();
     final ApplicationTable.ApplicationWrites rows = new ApplicationTable.ApplicationWrites();
+    final Map<Timers.Key, Optional<TimerTable.TimerRow>> timers = new LinkedHashMap<>();
     final Set<Integer> notifications = new LinkedHashSet<>();
 
     /** The transaction whose lock this one is waiting for. Used for deadlock detection. */
@@ -75,6 +79,7 @@ public final class MemoryTransaction implements AutoCloseable {
         database.entities.commit(entities);
         database.outbox.commit(outbox);
         database.rows.commit(rows);
+        database.timers.commit(timers);
         for (int lane : notifications) {
             id.ifPresentOrElse(known -> database.wakes.appended(lane, known), () -> database.wakes.appended(lane));
         }
@@ -94,6 +99,11 @@ public final class MemoryTransaction implements AutoCloseable {
     @Override
     public void close() {
         rollback();
+    }
+
+    /** {@return the database that this transaction runs on} */
+    public MemoryDatabase database() {
+        return database;
     }
 
     /**

@@ -54,6 +54,10 @@ final class Transactions {
         locks.put(row, transaction);
     }
 
+    boolean isLocked(Object row) {
+        return locks.containsKey(row);
+    }
+
     private MemoryTransaction holderToWaitFor(MemoryTransaction transaction, Object row) {
         MemoryTransaction holder = locks.getOrDefault(row, transaction);
         if (!transaction.waits) {

@@ -3,6 +3,8 @@ package dev.fanout.spring.boot;
 
 import dev.fanout.Append;
 import dev.fanout.Appended;
+import dev.fanout.EntityRef;
+import java.time.Instant;
 import java.util.List;
 
 /**
@@ -61,5 +63,40 @@ public interface EventAppender {
      */
     default Appended appendFor(Object jpaEntity, Append append) {
         return append(append);
+    }
+
+    /**
+     * Schedules an append, and replaces the tenant's timer with the same key. See {@link dev.fanout.Fanout#schedule}.
+     *
+     * @param key identifies the timer within the tenant of the append's entity; 1 to 600 characters
+     * @param dueAt when to append
+     * @param append the entity and its events, without a state, an expected version or a source version
+     * @throws UnsupportedOperationException if a test double does not override this method
+     */
+    default void schedule(String key, Instant dueAt, Append append) {
+        throw new UnsupportedOperationException("this test double has no timers: use RecordingEventAppender");
+    }
+
+    /**
+     * Cancels a timer of the default tenant.
+     *
+     * @param key the timer's key
+     * @return whether the timer was still waiting
+     */
+    default boolean cancel(String key) {
+        return cancel(EntityRef.DEFAULT_TENANT, key);
+    }
+
+    /**
+     * Cancels a timer.
+     *
+     * @param tenant the tenant of the timer's entity
+     * @param key the timer's key
+     * @return true if the timer was still waiting, and never fires if the transaction commits; false if it has fired or
+     *     does not exist
+     * @throws UnsupportedOperationException if a test double does not override this method
+     */
+    default boolean cancel(String tenant, String key) {
+        throw new UnsupportedOperationException("this test double has no timers: use RecordingEventAppender");
     }
 }

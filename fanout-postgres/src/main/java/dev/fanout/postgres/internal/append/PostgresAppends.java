@@ -11,8 +11,8 @@ import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StandbyGuard;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.topology.LayoutRegistry;
-import dev.fanout.spi.Appends;
 import dev.fanout.spi.Layout;
+import dev.fanout.spi.internal.Timers;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -31,7 +31,7 @@ import java.util.Set;
  * <p>A failed statement aborts the application's transaction. This class therefore validates what it can before sending
  * anything, and the statements return conflicts and duplicates as values instead of errors.
  */
-public final class PostgresAppends implements Appends<Connection> {
+public final class PostgresAppends implements Timers.Provider<Connection> {
 
     private final StoreContext storeContext;
     private final LayoutRegistry layoutRegistry;
@@ -51,8 +51,7 @@ public final class PostgresAppends implements Appends<Connection> {
     public List<Result> append(Connection tx, List<EntityAppend> batch) {
         Objects.requireNonNull(tx, "tx");
         try {
-            refuseUnlessWritable(tx);
-            storeContext.databaseGuard().requireServed(tx);
+            requireWritable(tx);
             if (DistinctBatchCall.supports(batch)) {
                 return distinctCall.run(tx, batch);
             }
@@ -65,6 +64,17 @@ public final class PostgresAppends implements Appends<Connection> {
         } catch (SQLException e) {
             throw failure(tx, batch, e);
         }
+    }
+
+    @Override
+    public Timers<Connection> timers() {
+        return new PostgresTimers(storeContext, this);
+    }
+
+    /** Refuses a connection that has no writable transaction in the database that the engine serves. */
+    void requireWritable(Connection tx) throws SQLException {
+        refuseUnlessWritable(Objects.requireNonNull(tx, "tx"));
+        storeContext.databaseGuard().requireServed(tx);
     }
 
     private static void refuseUnlessWritable(Connection tx) throws SQLException {
@@ -113,6 +123,11 @@ public final class PostgresAppends implements Appends<Connection> {
     private FanoutException failure(Connection tx, List<EntityAppend> batch, SQLException e) {
         String what = "appending to " + batch.get(0).entity()
                 + (batch.size() == 1 ? "" : " and " + (batch.size() - 1) + " more");
+        return failure(tx, what, e);
+    }
+
+    /** Translates the failure of a write in the application's transaction. */
+    FanoutException failure(Connection tx, String what, SQLException e) {
         if (SqlFailures.readOnly(e)) {
             return new AppendRefusedException(what + ": " + whyReadOnly(tx), e);
         }

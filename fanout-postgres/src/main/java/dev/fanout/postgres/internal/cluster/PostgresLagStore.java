@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cluster;
 
+import dev.fanout.EntityRef;
 import dev.fanout.Inspector.TableSize;
 import dev.fanout.Status;
 import dev.fanout.postgres.internal.audit.AuditRows;
@@ -22,6 +23,7 @@ import dev.fanout.spi.internal.DocumentOperations;
 import dev.fanout.spi.internal.RateLimitRecords;
 import dev.fanout.spi.internal.RebuildProblems;
 import dev.fanout.spi.internal.TableSizes;
+import dev.fanout.spi.internal.TimerProblems;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -80,11 +82,14 @@ public final class PostgresLagStore
                 "cluster/read-problems",
                 "rebuild/read-rebuild-problems",
                 "audit/read-audit-status",
+                "cluster/read-timer-problems",
                 "cluster/read-lag"))) {
+            Parameters.of(statement).add(TimerProblems.OVERDUE_AFTER.toMillis()).add(TimerProblems.MAX_LISTED);
             MultiResults results = MultiResults.of(statement).skip(1);
             List<Status.Problem> problems = new ArrayList<>(results.all(PostgresLagStore::problem));
             problems.addAll(results.skip(1).all(PostgresLagStore::rebuildProblem));
             results.skip(1).all(AuditRows::problems).forEach(problems::addAll);
+            problems.addAll(results.skip(1).all(PostgresLagStore::timerProblem));
             ResultSet row = results.skip(1).rows();
             List<Lane> lanes = new ArrayList<>();
             List<Place> places = new ArrayList<>();
@@ -120,6 +125,15 @@ public final class PostgresLagStore
         return cause == null
                 ? RebuildProblems.storeEmptied(row.getString("child"))
                 : RebuildProblems.switchBlocked(row.getString("child"), cause);
+    }
+
+    private static Status.Problem timerProblem(ResultSet row) throws SQLException {
+        EntityRef entity =
+                new EntityRef(row.getString("tenant"), row.getString("entity_type"), row.getString("entity_id"));
+        String cause = row.getString("cause");
+        return cause == null
+                ? TimerProblems.overdue(row.getString("key"), entity, Duration.ofMillis(row.getLong("late")))
+                : TimerProblems.refused(row.getString("key"), entity, row.getInt("attempts"), cause);
     }
 
     private static Lane lane(ResultSet row) throws SQLException {

@@ -50,7 +50,7 @@ public final class HeaderJson {
     }
 
     /** Parses PostgreSQL's output for JSON that {@link #encode} wrote. Returns an empty map for null. */
-    static Map<String, String> decode(@Nullable String json) {
+    public static Map<String, String> decode(@Nullable String json) {
         return json == null ? Map.of() : new HeaderJson(json).object();
     }
 

@@ -54,6 +54,7 @@ record Migration(String version, String script, int checksum) {
         "V23__documents.sql",
         "V24__audits.sql",
         "V25__rate_limits.sql",
+        "V26__timers.sql",
     };
 
     static List<Migration> all() {

@@ -4,6 +4,7 @@ package dev.fanout.testkit.spring;
 import dev.fanout.Fanout;
 import dev.fanout.Queue;
 import dev.fanout.Status;
+import dev.fanout.testkit.TestTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,6 +71,20 @@ public final class FanoutTester {
                         .filter(depth -> depth.items() > 0)
                         .map(depth -> "instance '" + depth.instance() + "' has " + depth.items() + " item(s)")
                         .toList());
+    }
+
+    /**
+     * Makes all waiting timers and delayed events due earlier, and waits until those that are then due have been processed. No clock
+     * changes. See {@link TestTime#advance}.
+     *
+     * @param by how much earlier
+     * @return the status afterwards
+     * @throws AssertionError if fanout does not catch up within 30 seconds, before or afterwards
+     * @throws IllegalStateException if the calling thread is in a transaction
+     */
+    public Status advanceTime(Duration by) {
+        awaitCaughtUp();
+        return TestTime.advance(by, fanout.get());
     }
 
     private static <T> T await(String failure, Duration timeout, Supplier<T> read, Function<T, List<String>> backlog) {

@@ -2,18 +2,24 @@
 package dev.fanout.testkit.spring;
 
 import dev.fanout.Append;
+import dev.fanout.AppendRefusedException;
 import dev.fanout.Appended;
 import dev.fanout.Codec;
 import dev.fanout.CodecException;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Payload;
+import dev.fanout.spi.internal.Timers;
 import dev.fanout.spring.boot.EventAppender;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.dao.OptimisticLockingFailureException;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -31,6 +37,7 @@ public final class RecordingEventAppender implements EventAppender {
 
     private final Codec codec;
     private final List<Recorded> recorded = new ArrayList<>();
+    private final Map<Timers.Key, Instant> timers = new LinkedHashMap<>();
 
     private record Recorded(Append append, List<Event> events) {
 
@@ -61,10 +68,7 @@ public final class RecordingEventAppender implements EventAppender {
         if (batch.isEmpty()) {
             throw new InvalidDataAccessApiUsageException("an empty batch was appended; pass at least one append");
         }
-        if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-            throw new InvalidDataAccessApiUsageException(
-                    "cannot append: the transaction is read-only. Remove readOnly from the outermost @Transactional");
-        }
+        requireWritable();
         int before = recorded.size();
         List<Appended> results = new ArrayList<>();
         try {
@@ -77,11 +81,94 @@ public final class RecordingEventAppender implements EventAppender {
         return List.copyOf(results);
     }
 
-    private Appended record(Append append) {
+    private static void requireWritable() {
+        if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+            throw new InvalidDataAccessApiUsageException(
+                    "cannot append: the transaction is read-only. Remove readOnly from the outermost @Transactional");
+        }
+    }
+
+    private static void requireEvent(Append append) {
         if (append.events().isEmpty()) {
             throw new InvalidDataAccessApiUsageException(
                     append + " has no event: add one with event(..), or a tombstone with deleted()");
         }
+    }
+
+    @Override
+    public synchronized void schedule(String key, Instant dueAt, Append append) {
+        Timers.Key timer = new Timers.Key(append.entity().tenant(), key);
+        try {
+            Timers.check(dueAt, append);
+        } catch (AppendRefusedException refusal) {
+            throw new InvalidDataAccessApiUsageException(String.valueOf(refusal.getMessage()), refusal);
+        }
+        requireEvent(append);
+        append.events().forEach(event -> encode(event.payload(), "payload of " + event.type()));
+        replace(timer, dueAt);
+    }
+
+    @Override
+    public synchronized boolean cancel(String tenant, String key) {
+        return replace(new Timers.Key(tenant, key), null);
+    }
+
+    /** Stores or removes a timer, and returns whether the key had one. */
+    private boolean replace(Timers.Key key, @Nullable Instant timer) {
+        requireWritable();
+        Instant before = timers.get(key);
+        set(key, timer);
+        if (TransactionSynchronizationManager.isSynchronizationActive()
+                && TransactionSynchronizationManager.getSynchronizations().stream()
+                        .noneMatch(other -> other instanceof TimerRollback first && first.isFor(this, key))) {
+            TransactionSynchronizationManager.registerSynchronization(new TimerRollback(this, key, before));
+        }
+        return before != null;
+    }
+
+    private synchronized void set(Timers.Key key, @Nullable Instant timer) {
+        if (timer == null) {
+            timers.remove(key);
+        } else {
+            timers.put(key, timer);
+        }
+    }
+
+    /** Restores the timer that a key had before a transaction's first change to it. */
+    private record TimerRollback(RecordingEventAppender recorder, Timers.Key key, @Nullable Instant before)
+            implements TransactionSynchronization {
+
+        boolean isFor(RecordingEventAppender other, Timers.Key otherKey) {
+            return recorder.equals(other) && key.equals(otherKey);
+        }
+
+        @Override
+        public void afterCompletion(int status) {
+            if (status == STATUS_ROLLED_BACK) {
+                recorder.set(key, before);
+            }
+        }
+    }
+
+    /** {@return the due times of the default tenant's timers, by key} The recorder never fires them. */
+    public Map<String, Instant> timers() {
+        return timers(EntityRef.DEFAULT_TENANT);
+    }
+
+    /**
+     * Returns a tenant's timers.
+     *
+     * @param tenant the tenant
+     * @return the due times by key
+     */
+    public synchronized Map<String, Instant> timers(String tenant) {
+        return timers.entrySet().stream()
+                .filter(timer -> timer.getKey().tenant().equals(tenant))
+                .collect(Collectors.toUnmodifiableMap(timer -> timer.getKey().name(), Map.Entry::getValue));
+    }
+
+    private Appended record(Append append) {
+        requireEvent(append);
         long version = 0;
         boolean stale = false;
         for (Recorded earlier : recorded) {
@@ -209,8 +296,9 @@ public final class RecordingEventAppender implements EventAppender {
                         .toList());
     }
 
-    /** Removes all events, and resets every entity's version. */
+    /** Removes all events and timers, and resets every entity's version. */
     public synchronized void clear() {
         recorded.clear();
+        timers.clear();
     }
 }

@@ -66,6 +66,7 @@ class StatementFilesTest {
 
     @TestFactory
     Stream<DynamicTest> every_statement_of_the_testkit_can_be_planned(TestDatabase database) throws IOException {
+        Shop.on(database.dataSource()).close();
         return planAll(database, "fanout-testkit/src/main/resources/dev/fanout/testkit/sql");
     }
 
@@ -106,6 +107,7 @@ class StatementFilesTest {
                     String sql = file.getValue()
                             .replaceAll("(?m)^--.*", "")
                             .replace("{{database}}", "some_database")
+                            .replace("{{schema}}", "fanout")
                             .replace("{{template}}", "template0");
                     for (String part : sql.strip().split(";\\s*\n", -1)) {
                         planOrParse(database, part.strip());

@@ -8,8 +8,10 @@ import dev.fanout.FanoutException;
 import dev.fanout.spring.boot.EventAppender;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.springframework.dao.InvalidDataAccessApiUsageException;
@@ -47,12 +49,32 @@ public final class TransactionalEventAppender implements EventAppender {
     @Override
     public List<Appended> append(List<Append> batch) {
         Objects.requireNonNull(batch, "batch");
+        return write(flushedTransaction(), batch);
+    }
+
+    @Override
+    public void schedule(String key, Instant dueAt, Append append) {
+        flushedTransaction();
+        onConnection(connection -> {
+            fanout.get().schedule(connection, key, dueAt, append);
+            return key;
+        });
+    }
+
+    @Override
+    public boolean cancel(String tenant, String key) {
+        flushedTransaction();
+        return onConnection(connection -> fanout.get().cancel(connection, tenant, key));
+    }
+
+    /** Flushes first, so that every transaction locks the application's rows before fanout's. */
+    private LiveTransaction flushedTransaction() {
         LiveTransaction transaction = writableTransaction();
         JpaTransaction jpa = transaction.jpa();
         if (jpa != null) {
             jpa.autoFlush();
         }
-        return write(transaction, batch);
+        return transaction;
     }
 
     @Override
@@ -86,10 +108,14 @@ public final class TransactionalEventAppender implements EventAppender {
 
     private List<Appended> write(LiveTransaction transaction, List<Append> batch) {
         Fanout<Connection> engine = fanout.get();
+        List<Appended> appended = onConnection(connection -> engine.append(connection, batch));
+        transaction.onCommit(engine::committed);
+        return appended;
+    }
+
+    private <R> R onConnection(Function<Connection, R> work) {
         try (Connection connection = transactional.getConnection()) {
-            List<Appended> appended = engine.append(connection, batch);
-            transaction.onCommit(engine::committed);
-            return appended;
+            return work.apply(connection);
         } catch (FanoutException e) {
             throw AppendExceptions.translate(e);
         } catch (SQLException e) {

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spi.internal;
+
+import dev.fanout.Append;
+import dev.fanout.AppendRefusedException;
+import dev.fanout.EntityRef;
+import dev.fanout.spi.Appends;
+import dev.fanout.spi.Appends.EntityAppend;
+import dev.fanout.spi.Causes;
+import dev.fanout.spi.Store;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores appends until they are due. Only the database's clock decides what is due.
+ *
+ * @param <T> the application's transaction handle
+ */
+public interface Timers<T> {
+
+    /** With the tenant, a key must fit in an index entry of PostgreSQL. */
+    int MAX_KEY = 600;
+
+    /** The latest due time. */
+    Instant LATEST = Instant.parse("9999-01-01T00:00:00Z");
+
+    /** Implemented by the {@link Appends} of a store that has timers. */
+    interface Provider<T> extends Appends<T> {
+
+        Timers<T> timers();
+    }
+
+    /** Identifies a timer. */
+    record Key(String tenant, String name) {
+
+        /** Checks both parts. */
+        public Key {
+            EntityRef.checkTenant(Objects.requireNonNull(tenant, "tenant"));
+            if (Objects.requireNonNull(name, "key").isEmpty() || name.length() > MAX_KEY) {
+                throw new IllegalArgumentException(
+                        "a timer's key has " + name.length() + " characters: use 1 to " + MAX_KEY);
+            }
+            if (!Causes.storable(name).equals(name)) {
+                throw new IllegalArgumentException("a timer's key has a NUL character or half of a surrogate pair,"
+                        + " which PostgreSQL cannot store: remove it");
+            }
+        }
+    }
+
+    /**
+     * A scheduled append.
+     *
+     * @param append has no state, versions or routes; only its last event can be a tombstone
+     * @param streams the streams that the append names; empty if the entity's type selects them
+     */
+    record Timer(Key key, Instant dueAt, EntityAppend append, Set<String> streams, boolean historyOnly) {
+
+        public EntityRef entity() {
+            return append.entity();
+        }
+
+        public boolean deletes() {
+            return append.events().get(append.events().size() - 1).deleted();
+        }
+    }
+
+    /** The state of a due timer's entity. */
+    enum Target {
+        /** The entity has no events, and so no row to lock. */
+        ABSENT,
+        /** The entity exists, and is locked. */
+        LIVE,
+        /** The entity is deleted, or was erased after the timer was scheduled. */
+        GONE
+    }
+
+    /** A due timer that the transaction has locked, with the number of its failed attempts. */
+    record Due(Timer timer, Target target, int attempts) {}
+
+    /** Whether a timer is due, and how long it is until the next one that is not. */
+    record Poll(boolean due, Optional<Duration> next) {}
+
+    /** A failed attempt. A timer with a cause is shown in the status. */
+    record Retry(Timer timer, Duration delay, @Nullable String cause) {}
+
+    /** Appends the events of due timers. */
+    @FunctionalInterface
+    interface Firing<T> {
+
+        /** Returns the timers to delete in the transaction. */
+        List<Key> fire(T tx, List<Due> due);
+    }
+
+    /** Returns the timers of a store, if it has any. */
+    static <T> Optional<Timers<T>> of(Store<T> store) {
+        return store.appends() instanceof Provider<T> provider ? Optional.of(provider.timers()) : Optional.empty();
+    }
+
+    /** Refuses what an append may contain, but a timer may not. */
+    static void check(Instant dueAt, Append append) {
+        if (Objects.requireNonNull(dueAt, "dueAt").isBefore(Instant.EPOCH) || dueAt.isAfter(LATEST)) {
+            throw new IllegalArgumentException("a timer is due at " + dueAt + ": use a time from 1970 to 9998");
+        }
+        if (append.state().isPresent()) {
+            throw new AppendRefusedException(append + " cannot be scheduled with a state, which could overwrite a newer"
+                    + " one: schedule only the event, and change the state in the projection that handles it");
+        }
+        if (append.expecting().isPresent() || append.sourceVersion().isPresent()) {
+            throw new AppendRefusedException(append + " cannot be scheduled with expecting(..) or sourceVersion(..),"
+                    + " because the version can change before it is due: omit it, and cancel the timer instead");
+        }
+        List<Append.NewEvent> events = append.events();
+        if (events.stream().limit(Math.max(0, events.size() - 1)).anyMatch(Append.NewEvent::deleted)) {
+            throw new AppendRefusedException(append + " cannot be scheduled with an event after a tombstone, because"
+                    + " a timer never recreates an entity: make the tombstone the last event");
+        }
+    }
+
+    /**
+     * Stores a timer in the application's transaction, and replaces the one with the same key.
+     *
+     * @return the time until it is due, which is zero for a time in the past
+     */
+    Duration schedule(T tx, Timer timer);
+
+    /** Deletes a timer in the application's transaction, and returns whether it existed. */
+    boolean cancel(T tx, Key key);
+
+    /** Looks for due timers. The cost does not depend on how many are waiting. */
+    Poll poll();
+
+    /**
+     * Fires due timers in one durable transaction, oldest first. MUST skip a timer if another transaction has locked it
+     * or its entity, and MUST fail at once instead of waiting for another lock.
+     *
+     * @param only the timers to consider, or empty for all
+     * @param bytes the most bytes of events, unless the first timer has more
+     */
+    void fire(List<Key> only, int limit, long bytes, Firing<T> firing);
+
+    /** Returns whether {@link #fire} failed because it would have had to wait for a lock. */
+    default boolean isLockConflict(RuntimeException failure) {
+        return false;
+    }
+
+    /** Postpones timers after a failed attempt. Skips those that are locked or were rescheduled. */
+    void postpone(List<Retry> retries);
+
+    /**
+     * Deletes the timers of an entity or of a whole tenant, and returns their number. An erasure also deletes an entity's
+     * timers by itself, but only if the entity has events.
+     */
+    long erase(String tenant, @Nullable EntityRef entity);
+}

@@ -1,0 +1,240 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.append;
+
+import dev.fanout.AppendRefusedException;
+import dev.fanout.EntityRef;
+import dev.fanout.FanoutException;
+import dev.fanout.postgres.internal.jdbc.EventRowMapper;
+import dev.fanout.postgres.internal.jdbc.HeaderJson;
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.Appends.EntityAppend;
+import dev.fanout.spi.Appends.NewEvent;
+import dev.fanout.spi.Causes;
+import dev.fanout.spi.internal.Timers;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Implements {@link Timers} on the table {@code timer}. */
+final class PostgresTimers implements Timers<Connection> {
+
+    /** The results of begin-engine.sql, commit-durably.sql and the statement that sets the lock timeout. */
+    private static final int OPENING_RESULTS = 4;
+
+    private static final String LOCK_NOT_AVAILABLE = "55P03";
+    private static final String DEADLOCK = "40P01";
+
+    private final StoreContext storeContext;
+    private final PostgresAppends appends;
+
+    PostgresTimers(StoreContext storeContext, PostgresAppends appends) {
+        this.storeContext = storeContext;
+        this.appends = appends;
+    }
+
+    @Override
+    public Duration schedule(Connection tx, Timer timer) {
+        String what = "scheduling a timer for " + timer.entity();
+        List<NewEvent> events = timer.append().events();
+        try (PreparedStatement statement = prepareInApplication(tx, "append/schedule-timer")) {
+            Parameters.of(statement)
+                    .add(timer.dueAt().toString())
+                    .add(timer.key().tenant())
+                    .add(timer.key().name())
+                    .add(timer.entity().type())
+                    .add(timer.entity().id())
+                    .add(timer.append().key().orElse(null))
+                    .add(events.stream().mapToLong(NewEvent::size).sum())
+                    .add(timer.deletes())
+                    .add(timer.historyOnly())
+                    .add(timer.streams().toArray(String[]::new))
+                    .add(texts(events, event -> event.id().toString()))
+                    .add(texts(events, NewEvent::type))
+                    .add(texts(events, NewEvent::payload))
+                    .add(texts(events, event -> HeaderJson.encode(event.headers())));
+            return MultiResults.of(statement).all(row -> micros(row.getLong(1))).stream()
+                    .findFirst()
+                    .orElseThrow(() -> new AppendRefusedException(what + ": the entity has no events yet, and a running"
+                            + " node of an earlier release could not erase its timer: append to the entity first, or"
+                            + " finish the upgrade"));
+        } catch (SQLException e) {
+            throw appends.failure(tx, what, e);
+        }
+    }
+
+    @Override
+    public boolean cancel(Connection tx, Key key) {
+        try (PreparedStatement statement = prepareInApplication(tx, "append/cancel-timer")) {
+            Parameters.of(statement).add(key.tenant()).add(key.name());
+            return MultiResults.of(statement).all(row -> row.getBoolean(1)).get(0);
+        } catch (SQLException e) {
+            throw appends.failure(tx, "cancelling a timer", e);
+        }
+    }
+
+    private PreparedStatement prepareInApplication(Connection tx, String name) throws SQLException {
+        appends.requireWritable(tx);
+        return tx.prepareStatement(storeContext.statements().get(name));
+    }
+
+    @Override
+    public Poll poll() {
+        return storeContext.connectionRunner().autocommit("looking for due timers", connection -> {
+            String sql = storeContext.statements().chain("jdbc/plan-by-index", "append/poll-timers");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                return MultiResults.of(statement)
+                        .skip(1)
+                        .all(row -> new Poll(
+                                row.getBoolean(1),
+                                Optional.ofNullable(row.getObject(2, Long.class)).map(PostgresTimers::micros)))
+                        .get(0);
+            }
+        });
+    }
+
+    @Override
+    public void fire(List<Key> only, int limit, long bytes, Firing<Connection> firing) {
+        // The connection is not wrapped for planner settings: begin-engine.sql sets them for the whole transaction.
+        storeContext.connectionRunner().sharedTransaction("firing timers", (tx, timeout) -> {
+            timeout.useForEngine();
+            List<Due> due = claim(tx, only, limit, bytes);
+            if (!due.isEmpty()) {
+                delete(tx, firing.fire(tx, due));
+            }
+            return due;
+        });
+    }
+
+    /** The commit is durable, because a crash must not undo an event that a child has received. */
+    private List<Due> claim(Connection tx, List<Key> only, int limit, long bytes) throws SQLException {
+        String claim = only.isEmpty() ? "append/claim-due-timers" : "append/claim-listed-timers";
+        try (PreparedStatement statement = tx.prepareStatement(storeContext
+                .statements()
+                .chain("jdbc/begin-engine", "jdbc/commit-durably", "append/limit-timer-lock-wait", claim))) {
+            Parameters parameters = Parameters.of(statement).add(storeContext.idleTimeout());
+            if (!only.isEmpty()) {
+                parameters.add(texts(only, Key::tenant)).add(texts(only, Key::name));
+            }
+            parameters.add(limit).add(bytes);
+            return MultiResults.of(statement).skip(OPENING_RESULTS).all(PostgresTimers::due);
+        }
+    }
+
+    private void delete(Connection tx, List<Key> keys) throws SQLException {
+        try (PreparedStatement statement =
+                tx.prepareStatement(storeContext.statements().get("append/delete-fired-timers"))) {
+            Parameters.of(statement).add(texts(keys, Key::tenant)).add(texts(keys, Key::name));
+            statement.execute();
+        }
+    }
+
+    private static Due due(ResultSet row) throws SQLException {
+        String[] ids = array(row, "event_ids");
+        String[] types = array(row, "event_types");
+        String[] payloads = array(row, "payloads");
+        String[] headers = array(row, "headers");
+        List<NewEvent> events = new ArrayList<>(ids.length);
+        for (int i = 0; i < ids.length; i++) {
+            boolean deleted = i == ids.length - 1 && row.getBoolean("deletes");
+            events.add(new NewEvent(
+                    UUID.fromString(ids[i]), types[i], payloads[i], HeaderJson.decode(headers[i]), deleted, List.of()));
+        }
+        EntityRef entity =
+                new EntityRef(row.getString("tenant"), row.getString("entity_type"), row.getString("entity_id"));
+        EntityAppend append = new EntityAppend(
+                entity,
+                OptionalLong.empty(),
+                OptionalLong.empty(),
+                Optional.empty(),
+                events,
+                Optional.ofNullable(row.getString("idempotency_key")));
+        Timer timer = new Timer(
+                new Key(entity.tenant(), row.getString("key")),
+                EventRowMapper.instant(row.getLong("due_at")),
+                append,
+                Set.of(array(row, "streams")),
+                row.getBoolean("history_only"));
+        return new Due(timer, Target.valueOf(row.getString("target")), row.getInt("attempts"));
+    }
+
+    @Override
+    public boolean isLockConflict(RuntimeException failure) {
+        return failure.getCause() instanceof SQLException cause
+                && (LOCK_NOT_AVAILABLE.equals(cause.getSQLState()) || DEADLOCK.equals(cause.getSQLState()));
+    }
+
+    @Override
+    public void postpone(List<Retry> retries) {
+        storeContext.connectionRunner().transaction("postponing timers", connection -> {
+            String sql = storeContext.statements().chain("jdbc/begin-engine", "append/postpone-timers");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement)
+                        .add(storeContext.idleTimeout())
+                        .add(texts(retries, retry -> retry.timer().key().tenant()))
+                        .add(texts(retries, retry -> retry.timer().key().name()))
+                        .add(texts(retries, retry -> retry.timer().append().events().get(0).id().toString()))
+                        .add(retries.stream().mapToLong(retry -> retry.delay().toMillis()).toArray())
+                        .addCauses(texts(retries, retry -> retry.cause() == null ? null : Causes.storable(retry.cause())));
+                return statement.execute();
+            }
+        });
+    }
+
+    @Override
+    public long erase(String tenant, @Nullable EntityRef entity) {
+        long total = 0;
+        for (long deleted = eraseSome(tenant, entity); deleted > 0; deleted = eraseSome(tenant, entity)) {
+            total += deleted;
+        }
+        return total;
+    }
+
+    private long eraseSome(String tenant, @Nullable EntityRef entity) {
+        String what = "erasing the timers of " + (entity == null ? "tenant " + tenant : entity);
+        String erase = entity == null ? "append/erase-tenant-timers" : "append/erase-entity-timers";
+        return storeContext.connectionRunner().longTransaction(what, connection -> {
+            String sql = storeContext.statements().chain("jdbc/begin-engine", "jdbc/commit-durably", erase);
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters parameters = Parameters.of(statement).add(storeContext.idleTimeout());
+                if (entity != null) {
+                    parameters.add(entity.id()).add(entity.type());
+                }
+                parameters.add(tenant);
+                return MultiResults.of(statement).skip(OPENING_RESULTS).number();
+            } catch (SQLException e) {
+                if (LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
+                    throw new FanoutException(
+                            what + ": an open transaction has held a timer's lock for 30 s; end it and call again."
+                                    + " Do not erase inside a transaction that has scheduled or cancelled the timer",
+                            e);
+                }
+                throw e;
+            }
+        });
+    }
+
+    private static Duration micros(long micros) {
+        return Duration.of(micros, ChronoUnit.MICROS);
+    }
+
+    private static String[] array(ResultSet row, String column) throws SQLException {
+        return (String[]) row.getArray(column).getArray();
+    }
+
+    private static <E> String[] texts(List<E> items, Function<E, @Nullable String> text) {
+        return items.stream().map(text).toArray(String[]::new);
+    }
+}

@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.tests.timers;
+
+import static java.time.Duration.ofDays;
+import static java.time.Duration.ofHours;
+import static java.time.Duration.ofMinutes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.fanout.Append;
+import dev.fanout.AppendRefusedException;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.Fanout;
+import dev.fanout.FanoutBuilder;
+import dev.fanout.Outcome;
+import dev.fanout.Projection;
+import dev.fanout.Status;
+import dev.fanout.TransactionalProjection;
+import dev.fanout.Upcaster;
+import dev.fanout.postgres.tests.kit.Engines;
+import dev.fanout.spi.Store;
+import dev.fanout.testkit.TestTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The behaviour of timers on every store. Each test has an empty database. */
+abstract class TimersContract<T> {
+
+    static final EntityRef ORDER = EntityRef.of("order", "1");
+
+    private final List<Fanout<T>> engines = new ArrayList<>();
+    final List<Event> received = new CopyOnWriteArrayList<>();
+    final Projection recording = event -> {
+        received.add(event);
+        return Outcome.applied();
+    };
+
+    abstract Store<T> store();
+
+    @AfterEach
+    void closeEngines() {
+        engines.forEach(Fanout::close);
+    }
+
+    FanoutBuilder<T> bare() {
+        return Fanout.builder(store()).settings(Engines.BRISK.leaseLength(Duration.ofSeconds(20)));
+    }
+
+    FanoutBuilder<T> orders() {
+        return bare().stream("orders", s -> s.entities("order"))
+                .child("view", c -> c.of("orders").projection(recording));
+    }
+
+    Fanout<T> built(FanoutBuilder<T> builder) {
+        Fanout<T> fanout = builder.build();
+        engines.add(fanout);
+        return fanout;
+    }
+
+    Fanout<T> started(FanoutBuilder<T> builder) {
+        Fanout<T> fanout = built(builder);
+        fanout.start();
+        return fanout;
+    }
+
+    static ConditionFactory await() {
+        return Awaitility.await()
+                .pollInSameThread()
+                .pollInterval(Duration.ofMillis(20))
+                .atMost(Engines.PATIENCE);
+    }
+
+    static Append event(EntityRef entity, String type) {
+        return Append.to(entity).eventJson(type, "{}");
+    }
+
+    static <T> void schedule(Fanout<T> fanout, String key, Duration in, Append append) throws Exception {
+        fanout.inTransaction(tx -> {
+            fanout.schedule(tx, key, Instant.now().plus(in), append);
+            return key;
+        });
+    }
+
+    static <T> void append(Fanout<T> fanout, Append append) throws Exception {
+        fanout.inTransaction(tx -> fanout.append(tx, append));
+    }
+
+    static <T> boolean cancel(Fanout<T> fanout, String tenant, String key) throws Exception {
+        return fanout.inTransaction(tx -> fanout.cancel(tx, tenant, key));
+    }
+
+    static <T> boolean cancel(Fanout<T> fanout, String key) throws Exception {
+        return fanout.inTransaction(tx -> fanout.cancel(tx, key));
+    }
+
+    static List<String> types(Fanout<?> fanout, EntityRef entity) {
+        return fanout.history(entity).events().stream().map(Event::type).toList();
+    }
+
+    @Test
+    void a_timer_fires_once_when_due_unless_it_was_replaced_cancelled_or_rolled_back() throws Exception {
+        Fanout<T> fanout = started(orders());
+        EntityRef ofAcme = new EntityRef("acme", "order", "1");
+        append(fanout, event(ORDER, "placed").stateJson("{\"total\": 5}"));
+        schedule(fanout, "expire", ofMinutes(5), event(ORDER, "replaced"));
+        schedule(
+                fanout,
+                "expire",
+                ofMinutes(30),
+                event(ORDER, "expired").eventJson("noted", "[\"a,\\\"{b}\"]").header("by", "ada"));
+        schedule(fanout, "expire", ofMinutes(30), event(ofAcme, "cancelled"));
+        assertThatThrownBy(() -> fanout.inTransaction(tx -> {
+                    fanout.cancel(tx, "expire");
+                    fanout.schedule(tx, "undone", Instant.EPOCH, event(ORDER, "undone"));
+                    throw new IllegalStateException("rolled back");
+                }))
+                .hasMessage("rolled back");
+        assertThat(cancel(fanout, "acme", "expire")).isTrue();
+        assertThat(cancel(fanout, "acme", "expire")).isFalse();
+
+        TestTime.advance(ofMinutes(20), fanout);
+        assertThat(received).extracting(Event::type).containsExactly("placed");
+        TestTime.advance(ofMinutes(10), fanout);
+
+        assertThat(received).extracting(Event::type).containsExactly("placed", "expired", "noted");
+        assertThat(received.get(2).payload().json()).isEqualTo("[\"a,\\\"{b}\"]");
+        assertThat(received.get(2).headers()).containsEntry("by", "ada").hasSize(1);
+        assertThat(fanout.inTransaction(tx -> fanout.find(tx, ORDER)).orElseThrow().state())
+                .isPresent();
+        assertThat(cancel(fanout, "expire")).isFalse();
+    }
+
+    @Test
+    void a_timer_creates_its_entity_and_is_not_early() throws Exception {
+        Fanout<T> fanout = started(orders());
+        Instant dueAt = Instant.now().plusMillis(200);
+        fanout.inTransaction(tx -> {
+            fanout.schedule(tx, "soon", dueAt, event(ORDER, "expired").key("once"));
+            fanout.schedule(tx, "again", dueAt, event(ORDER, "expired").key("once"));
+            return dueAt;
+        });
+
+        await().until(() -> !received.isEmpty());
+
+        assertThat(received.get(0).occurredAt()).isAfterOrEqualTo(dueAt);
+        assertThat(cancel(fanout, "soon") || cancel(fanout, "again")).isFalse();
+        assertThat(types(fanout, ORDER)).containsExactly("expired");
+    }
+
+    @Test
+    void mistakes_fail_in_the_caller_and_leave_its_transaction_usable() throws Exception {
+        Fanout<T> fanout = built(orders());
+        Append valid = event(ORDER, "expired");
+        Instant now = Instant.now();
+        fanout.inTransaction(tx -> {
+            for (Append invalid : List.of(
+                    valid.stateJson("{}"),
+                    valid.expecting(1),
+                    valid.sourceVersion(1),
+                    valid.publish("unknown"),
+                    valid.eventJson("broken", "{"),
+                    Append.to(ORDER),
+                    Append.to(ORDER).deleted().eventJson("revived", "{}"),
+                    event(EntityRef.of("unrouted", "1"), "expired"))) {
+                assertThatThrownBy(() -> fanout.schedule(tx, "key", now, invalid))
+                        .isInstanceOf(AppendRefusedException.class);
+            }
+            for (String key : List.of("", "k".repeat(601), "a\0b", "\ud800")) {
+                assertThatIllegalArgumentException().isThrownBy(() -> fanout.schedule(tx, key, now, valid));
+                assertThatIllegalArgumentException().isThrownBy(() -> fanout.cancel(tx, key));
+            }
+            assertThatIllegalArgumentException().isThrownBy(() -> fanout.schedule(tx, "key", Instant.MAX, valid));
+            fanout.schedule(tx, "語".repeat(600), now, valid);
+            assertThat(fanout.cancel(tx, "語".repeat(600))).isTrue();
+            return fanout.append(tx, valid);
+        });
+    }
+
+    @Test
+    void a_timer_does_not_revive_a_deleted_entity() throws Exception {
+        Fanout<T> fanout = started(orders());
+        EntityRef deletedByTimer = EntityRef.of("order", "2");
+        schedule(fanout, "expire", ofHours(1), event(ORDER, "expired"));
+        append(fanout, Append.to(ORDER).deleted());
+        schedule(fanout, "delete", ofHours(1), event(deletedByTimer, "closed").deleted());
+        schedule(fanout, "late", ofHours(2), event(deletedByTimer, "late"));
+
+        TestTime.advance(ofHours(3), fanout);
+
+        assertThat(types(fanout, ORDER)).containsExactly("order.deleted");
+        assertThat(types(fanout, deletedByTimer)).containsExactly("closed", "order.deleted");
+        assertThat(cancel(fanout, "expire") || cancel(fanout, "late")).isFalse();
+    }
+
+    @Test
+    void erasure_removes_the_timers_of_entities_with_and_without_events() throws Exception {
+        Fanout<T> fanout = built(orders());
+        EntityRef absent = EntityRef.of("order", "absent");
+        append(fanout, event(ORDER, "placed"));
+        for (String tenant : List.of(EntityRef.DEFAULT_TENANT, "acme", "other")) {
+            schedule(fanout, "a", ofHours(1), event(new EntityRef(tenant, "order", "1"), "expired"));
+            schedule(fanout, "b", ofHours(1), event(new EntityRef(tenant, "order", "absent"), "expired"));
+        }
+
+        assertThat(fanout.erase(ORDER) && fanout.erase(absent)).isTrue();
+        fanout.eraseTenant("acme");
+
+        for (String key : List.of("a", "b")) {
+            assertThat(cancel(fanout, key) || cancel(fanout, "acme", key)).isFalse();
+            assertThat(cancel(fanout, "other", key)).isTrue();
+        }
+    }
+
+    @Test
+    void a_timer_keeps_its_revision_and_goes_to_the_streams_that_exist_when_it_fires() throws Exception {
+        Fanout<T> earlier = built(orders());
+        schedule(earlier, "expire", ofHours(1), Append.to(ORDER).eventJson("expired", "{\"old\": 1}"));
+        earlier.repartition("orders", 3);
+        Fanout<T> later = built(orders().stream("audit", s -> s.entities("order"))
+                .child("trail", c -> c.of("audit").projection(recording))
+                .upcaster(Upcaster.ofMap("expired", 1, payload -> payload.put("new", payload.remove("old")))));
+        Fanout<T> unrelated = started(bare());
+
+        TestTime.advance(ofHours(1), unrelated);
+        later.start();
+
+        await().until(() -> received.size() == 2);
+        assertThat(received).allMatch(event -> event.payload().json().contains("new"));
+    }
+
+    @Test
+    void a_refused_timer_is_reported_blocks_no_other_and_fires_once_the_cause_is_fixed() throws Exception {
+        Fanout<T> earlier = built(orders().stream("legacy", s -> s));
+        schedule(earlier, "refused", ofHours(1), event(ORDER, "kept").publish("legacy"));
+        schedule(earlier, "other", ofHours(2), event(ORDER, "expired"));
+        earlier.close();
+        Fanout<T> fanout = started(orders());
+        fanout.deleteStream("legacy");
+        // Starts a node whose layout lacks the stream.
+        TestTime.advance(Duration.ZERO, fanout);
+
+        Status status = TestTime.advance(ofHours(2), fanout);
+
+        assertThat(types(fanout, ORDER)).containsExactly("expired");
+        assertThat(status.problems()).singleElement().satisfies(problem -> {
+            assertThat(problem.kind()).isEqualTo("timer_refused");
+            assertThat(problem.subject()).endsWith("/refused");
+            assertThat(problem.cause()).contains("[legacy] were deleted");
+        });
+        built(orders().stream("legacy", s -> s));
+        await().until(() -> fanout.status().problems().isEmpty());
+        assertThat(types(fanout, ORDER)).containsExactly("expired", "kept");
+    }
+
+    @Test
+    void a_rebuild_neither_schedules_nor_cancels() throws Exception {
+        List<Fanout<T>> self = new CopyOnWriteArrayList<>();
+        TransactionalProjection<T> deadlines = new TransactionalProjection<>() {
+            @Override
+            public Outcome apply(Event event, T tx) {
+                received.add(event);
+                if (event.type().equals("placed")) {
+                    self.get(0).schedule(tx, "expire", Instant.now().plus(ofHours(1)), event(ORDER, "expired"));
+                    self.get(0).cancel(tx, "remind");
+                }
+                return Outcome.applied();
+            }
+
+            @Override
+            public void reset(T tx) {}
+        };
+        Fanout<T> fanout = built(bare().stream("orders", s -> s.entities("order"))
+                .child("deadlines", c -> c.of("orders").transactional(deadlines)));
+        self.add(fanout);
+        fanout.start();
+        append(fanout, event(ORDER, "placed"));
+        TestTime.advance(ofHours(1), fanout);
+        assertThat(types(fanout, ORDER)).containsExactly("placed", "expired");
+        schedule(fanout, "remind", ofHours(1), event(ORDER, "reminded"));
+
+        fanout.rebuilds().start("deadlines");
+        assertThat(fanout.rebuilds().await("deadlines", Engines.PATIENCE, progress -> {}))
+                .isPresent();
+
+        assertThat(received).filteredOn(Event::replayed).hasSize(2);
+        assertThat(cancel(fanout, "expire")).isFalse();
+        assertThat(cancel(fanout, "remind")).isTrue();
+    }
+
+    @Test
+    void a_test_can_skip_a_delay_and_retention_removes_nothing() throws Exception {
+        Fanout<T> fanout = started(bare().stream("orders", s -> s.entities("order"))
+                .child("later", c -> c.of("orders").delay(ofDays(3)).projection(recording)));
+        append(fanout, event(ORDER, "placed").eventJson("paid", "{}"));
+
+        TestTime.advance(ofDays(2), fanout);
+        assertThat(received).isEmpty();
+        TestTime.advance(ofDays(400), fanout);
+
+        assertThat(received).extracting(Event::type).containsExactly("placed", "paid");
+    }
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit;
+
+import dev.fanout.EntityRef;
+import dev.fanout.spi.internal.Timers;
+import dev.fanout.testkit.memory.MemoryStore;
+import dev.fanout.testkit.memory.MemoryTransaction;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** The timers of an {@link AppendRecorder}. Commits each change at once, ignores the caller's handle, and fires nothing. */
+final class RecordingTimers<T> implements Timers<T> {
+
+    private final MemoryStore store;
+    private final Timers<MemoryTransaction> timers;
+
+    RecordingTimers(MemoryStore store) {
+        this.store = store;
+        this.timers = Timers.of(store).orElseThrow();
+    }
+
+    @Override
+    public Duration schedule(T tx, Timer timer) {
+        try (MemoryTransaction own = store.database().begin()) {
+            Duration dueIn = timers.schedule(own, timer);
+            own.commit();
+            return dueIn;
+        }
+    }
+
+    @Override
+    public boolean cancel(T tx, Key key) {
+        try (MemoryTransaction own = store.database().begin()) {
+            boolean existed = timers.cancel(own, key);
+            own.commit();
+            return existed;
+        }
+    }
+
+    @Override
+    public Poll poll() {
+        return new Poll(false, Optional.empty());
+    }
+
+    @Override
+    public void fire(List<Key> only, int limit, long bytes, Firing<T> firing) {}
+
+    @Override
+    public void postpone(List<Retry> retries) {}
+
+    @Override
+    public long erase(String tenant, @Nullable EntityRef entity) {
+        return timers.erase(tenant, entity);
+    }
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.memory;
+
+import dev.fanout.Status;
+import dev.fanout.spi.internal.TimerProblems;
+import dev.fanout.spi.internal.Timers.Key;
+import dev.fanout.spi.internal.Timers.Timer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The committed timers. */
+final class TimerTable {
+
+    private final Map<Key, TimerRow> rows = new LinkedHashMap<>();
+    private final UndoLog undoLog;
+
+    /** A timer with the time of its next attempt, and its entity's version at scheduling. */
+    record TimerRow(Timer timer, Instant fireAt, long entityVersion, int attempts, @Nullable String cause) {}
+
+    TimerTable(UndoLog undoLog) {
+        this.undoLog = undoLog;
+    }
+
+    Optional<TimerRow> find(Key key) {
+        return Optional.ofNullable(rows.get(key));
+    }
+
+    /** Returns the timers in the order of their next attempts. */
+    Stream<TimerRow> all() {
+        return List.copyOf(rows.values()).stream().sorted(Comparator.comparing(TimerRow::fireAt));
+    }
+
+    void put(TimerRow row) {
+        undoLog.put(rows, row.timer().key(), row);
+    }
+
+    long removeIf(Predicate<TimerRow> removed) {
+        return undoLog.removeIf(rows, key -> find(key).filter(removed).isPresent());
+    }
+
+    /** Applies a transaction's writes, in which an empty value is a deletion. */
+    void commit(Map<Key, Optional<TimerRow>> writes) {
+        writes.forEach((key, row) -> row.ifPresentOrElse(this::put, () -> undoLog.remove(rows, key)));
+    }
+
+    /** Makes every timer due earlier. */
+    void advance(Duration by) {
+        all().forEach(row -> {
+            Timer was = row.timer();
+            Timer timer = new Timer(was.key(), was.dueAt().minus(by), was.append(), was.streams(), was.historyOnly());
+            put(new TimerRow(timer, row.fireAt().minus(by), row.entityVersion(), row.attempts(), row.cause()));
+        });
+    }
+
+    List<Status.Problem> problems(Instant now) {
+        Stream<Status.Problem> overdue = all().limit(1)
+                .filter(row -> row.fireAt().plus(TimerProblems.OVERDUE_AFTER).isBefore(now))
+                .map(row -> TimerProblems.overdue(
+                        row.timer().key().name(), row.timer().entity(), Duration.between(row.fireAt(), now)));
+        Stream<Status.Problem> refused = all().sorted(Comparator.comparing(row -> row.timer().dueAt()))
+                .flatMap(row -> Stream.ofNullable(row.cause())
+                        .map(cause -> TimerProblems.refused(
+                                row.timer().key().name(), row.timer().entity(), row.attempts(), cause)))
+                .limit(TimerProblems.MAX_LISTED);
+        return Stream.concat(overdue, refused).toList();
+    }
+}

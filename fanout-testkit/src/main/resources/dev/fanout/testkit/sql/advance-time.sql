@@ -1,0 +1,21 @@
+-- Makes the timers and the records of streams with a delayed child due earlier, and returns the number of timers.
+-- Parameters: 1 microseconds. Writes timer and log.
+-- A record becomes no older than its stream's longest delay, so that retention does not remove it unread.
+WITH shift AS (
+    SELECT ?::bigint * interval '1 microsecond' AS amount
+), records AS (
+    UPDATE {{schema}}.log l
+       SET committed_at = greatest(l.committed_at - s.amount, d.oldest)
+      FROM shift s,
+           (SELECT a.stream, statement_timestamp() - max(a.delay) AS oldest
+              FROM {{schema}}.attachment a
+             WHERE a.delay > '0' AND a.detached_at IS NULL
+             GROUP BY a.stream) d
+     WHERE l.stream = d.stream AND l.committed_at > d.oldest
+), timers AS (
+    UPDATE {{schema}}.timer t
+       SET due_at = t.due_at - s.amount, fire_at = t.fire_at - s.amount
+      FROM shift s
+    RETURNING 1
+)
+SELECT count(*) FROM timers
