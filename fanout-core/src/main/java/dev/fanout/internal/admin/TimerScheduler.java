@@ -31,7 +31,8 @@ public final class TimerScheduler<T> {
         if (ReplayScope.isActive()) {
             return;
         }
-        EntityAppend encoded = TimerRouter.withRoutes(planner.get().inLockOrder().get(0), List.of());
+        EntityAppend encoded =
+                TimerRouter.withRoutes(planner.get().inLockOrder().get(0), List.of());
         // Rounds up to the database's precision, so that the timer is never early.
         Instant rounded = dueAt.plusNanos(999).truncatedTo(ChronoUnit.MICROS);
         engine.timerScheduled(

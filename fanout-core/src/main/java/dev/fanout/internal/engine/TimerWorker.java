@@ -180,7 +180,10 @@ final class TimerWorker<T> implements Worker {
             for (Due one : due) {
                 EntityRef entity = one.timer().entity();
                 if (one.target() == Target.GONE) {
-                    LOG.debug("dropping timer={} of deleted entity={}", one.timer().key().name(), entity);
+                    LOG.debug(
+                            "dropping timer={} of deleted entity={}",
+                            one.timer().key().name(),
+                            entity);
                     finished.add(one.timer().key());
                 } else if (!deleting.contains(entity) && add(one, current)) {
                     finished.add(one.timer().key());
@@ -225,7 +228,10 @@ final class TimerWorker<T> implements Worker {
                         && results.get(i) instanceof Result.Written written
                         && written.version() != append.events().size()) {
                     throw new VersionConflictException(
-                            append.entity(), 0, written.version() - append.events().size(), "version");
+                            append.entity(),
+                            0,
+                            written.version() - append.events().size(),
+                            "version");
                 }
             }
         }

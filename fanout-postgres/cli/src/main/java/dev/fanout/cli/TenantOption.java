@@ -9,7 +9,10 @@ import picocli.CommandLine.Option;
 /** The {@code --tenant} option of a command that names an entity or an instance. */
 final class TenantOption {
 
-    @Option(names = "--tenant", paramLabel = "TENANT", description = "The tenant of the entity, the instance or the timer.")
+    @Option(
+            names = "--tenant",
+            paramLabel = "TENANT",
+            description = "The tenant of the entity, the instance or the timer.")
     @Nullable
     String given;
 

@@ -5,6 +5,7 @@ import static dev.fanout.cli.Application.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.Append;
 import dev.fanout.ChildSpec;
 import dev.fanout.Children;
 import dev.fanout.EntityRef;
@@ -24,6 +25,7 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 import java.sql.Connection;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -367,6 +369,24 @@ class CommandsTest {
                         .asInt())
                 .isEqualTo(1);
         assertThat(app.fanout.history(other).events()).allMatch(Event::erased);
+    }
+
+    @Test
+    void status_shows_an_overdue_timer_without_a_node_and_cancel_timer_removes_it() throws Exception {
+        Append expire = Append.to(new EntityRef("acme", "asset", "a")).eventJson("asset.expired", "{}");
+        app.fanout.stop(Duration.ofSeconds(30));
+        app.fanout.inTransaction(tx -> {
+            app.fanout.schedule(tx, "expire\033[2J", Instant.EPOCH, expire);
+            return tx;
+        });
+        database.execute("update fanout.timer set fire_at = fire_at - interval '1 hour'");
+
+        assertThat(run("status").exits(2).out()).contains("timers are overdue").doesNotContain("\033");
+        run("cancel-timer expire\033[2J --tenant acme").exits(5);
+        run("cancel-timer expire\033[2J --yes").exits(4);
+        run("cancel-timer expire\033[2J --tenant acme --yes").exits(0);
+
+        assertThat(run("status").out()).doesNotContain("timers are overdue");
     }
 
     @Test

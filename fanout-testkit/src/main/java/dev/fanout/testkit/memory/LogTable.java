@@ -238,7 +238,8 @@ final class LogTable {
                 if (row.committedAt().isAfter(oldest)) {
                     Instant aged = row.committedAt().minus(by);
                     Instant time = aged.isAfter(oldest) ? aged : oldest;
-                    undoLog.put(rows, row.position(), new LogRow(row.position(), time, row.event(), row.tenantSequence()));
+                    undoLog.put(
+                            rows, row.position(), new LogRow(row.position(), time, row.event(), row.tenantSequence()));
                 }
             }
         });

@@ -23,7 +23,12 @@ final class TimerTable {
     private final UndoLog undoLog;
 
     /** A timer with the time of its next attempt, and its entity's version at scheduling. */
-    record TimerRow(Timer timer, Instant fireAt, long entityVersion, int attempts, @Nullable String cause) {}
+    record TimerRow(
+            Timer timer,
+            Instant fireAt,
+            long entityVersion,
+            int attempts,
+            @Nullable String cause) {}
 
     TimerTable(UndoLog undoLog) {
         this.undoLog = undoLog;
@@ -65,7 +70,8 @@ final class TimerTable {
                 .filter(row -> row.fireAt().plus(TimerProblems.OVERDUE_AFTER).isBefore(now))
                 .map(row -> TimerProblems.overdue(
                         row.timer().key().name(), row.timer().entity(), Duration.between(row.fireAt(), now)));
-        Stream<Status.Problem> refused = all().sorted(Comparator.comparing(row -> row.timer().dueAt()))
+        Stream<Status.Problem> refused = all().sorted(
+                        Comparator.comparing(row -> row.timer().dueAt()))
                 .flatMap(row -> Stream.ofNullable(row.cause())
                         .map(cause -> TimerProblems.refused(
                                 row.timer().key().name(), row.timer().entity(), row.attempts(), cause)))

@@ -99,7 +99,8 @@ final class PostgresTimers implements Timers<Connection> {
                         .skip(1)
                         .all(row -> new Poll(
                                 row.getBoolean(1),
-                                Optional.ofNullable(row.getObject(2, Long.class)).map(PostgresTimers::micros)))
+                                Optional.ofNullable(row.getObject(2, Long.class))
+                                        .map(PostgresTimers::micros)))
                         .get(0);
             }
         });
@@ -185,9 +186,19 @@ final class PostgresTimers implements Timers<Connection> {
                         .add(storeContext.idleTimeout())
                         .add(texts(retries, retry -> retry.timer().key().tenant()))
                         .add(texts(retries, retry -> retry.timer().key().name()))
-                        .add(texts(retries, retry -> retry.timer().append().events().get(0).id().toString()))
-                        .add(retries.stream().mapToLong(retry -> retry.delay().toMillis()).toArray())
-                        .addCauses(texts(retries, retry -> retry.cause() == null ? null : Causes.storable(retry.cause())));
+                        .add(texts(
+                                retries,
+                                retry -> retry.timer()
+                                        .append()
+                                        .events()
+                                        .get(0)
+                                        .id()
+                                        .toString()))
+                        .add(retries.stream()
+                                .mapToLong(retry -> retry.delay().toMillis())
+                                .toArray())
+                        .addCauses(
+                                texts(retries, retry -> retry.cause() == null ? null : Causes.storable(retry.cause())));
                 return statement.execute();
             }
         });

@@ -91,8 +91,13 @@ public final class PostgresErasures implements Erasures, ErasureEvidence {
     @Override
     public long clearCauses(Duration grace, int limit) {
         return connectionRunner.transaction("clearing the failure causes of erased events", connection -> {
-            try (PreparedStatement statement = connection.prepareStatement(storeContext.statements().chain(
-                    "jdbc/begin-engine", "jdbc/commit-durably", "erasure/sweep-erased-timers", "erasure/clear-erased-causes"))) {
+            try (PreparedStatement statement = connection.prepareStatement(storeContext
+                    .statements()
+                    .chain(
+                            "jdbc/begin-engine",
+                            "jdbc/commit-durably",
+                            "erasure/sweep-erased-timers",
+                            "erasure/clear-erased-causes"))) {
                 Parameters.of(statement)
                         .add(storeContext.idleTimeout())
                         .add(EventRowMapper.micros(grace))

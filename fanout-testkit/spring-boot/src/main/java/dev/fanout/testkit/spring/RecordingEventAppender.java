@@ -135,8 +135,10 @@ public final class RecordingEventAppender implements EventAppender {
     }
 
     /** Restores the timer that a key had before a transaction's first change to it. */
-    private record TimerRollback(RecordingEventAppender recorder, Timers.Key key, @Nullable Instant before)
-            implements TransactionSynchronization {
+    private record TimerRollback(
+            RecordingEventAppender recorder,
+            Timers.Key key,
+            @Nullable Instant before) implements TransactionSynchronization {
 
         boolean isFor(RecordingEventAppender other, Timers.Key otherKey) {
             return recorder.equals(other) && key.equals(otherKey);

@@ -10,10 +10,12 @@ import dev.fanout.Fanout;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Queue;
+import dev.fanout.spring.boot.EventAppender;
 import dev.fanout.spring.boot.FanoutCustomizer;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -27,9 +29,11 @@ import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.context.annotation.Bean;
+import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.test.context.TestPropertySource;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionTemplate;
 
 @Tag("long")
 @SpringBootTest(
@@ -61,6 +65,7 @@ class AutoConfigureFanoutTest {
     static class Shop {
 
         final List<String> viewed = new CopyOnWriteArrayList<>();
+        final List<String> reminded = new CopyOnWriteArrayList<>();
         volatile boolean down;
 
         @Bean
@@ -78,7 +83,10 @@ class AutoConfigureFanoutTest {
                             "reminder",
                             child -> child.of("orders")
                                     .delay(Duration.ofHours(1))
-                                    .projection(event -> Outcome.applied()))
+                                    .projection(event -> {
+                                        reminded.add(event.entity().id());
+                                        return Outcome.applied();
+                                    }))
                     .child("mail", child -> child.of("orders").queue());
         }
     }
@@ -90,6 +98,26 @@ class AutoConfigureFanoutTest {
         tester.awaitCaughtUp();
 
         assertThat(shop.viewed).contains("1");
+    }
+
+    @Test
+    void advancing_the_time_fires_timers_and_ends_delays(
+            @Autowired EventAppender events, @Autowired TransactionTemplate transaction) throws Exception {
+        Instant later = Instant.now().plus(Duration.ofMinutes(30));
+        Append expired = Append.to("order", "expired").eventJson("order.expired", "{}");
+        assertThatThrownBy(() -> events.schedule("expire", later, expired))
+                .isInstanceOf(InvalidDataAccessApiUsageException.class);
+        place("delayed");
+        transaction.executeWithoutResult(status -> {
+            events.schedule("expire", later, expired);
+            events.schedule("cancel", later, Append.to("order", "cancelled").eventJson("order.expired", "{}"));
+            assertThat(events.cancel("cancel")).isTrue();
+        });
+
+        tester.advanceTime(Duration.ofHours(1));
+
+        assertThat(shop.viewed).contains("expired").doesNotContain("cancelled");
+        assertThat(shop.reminded).contains("delayed");
     }
 
     @Test

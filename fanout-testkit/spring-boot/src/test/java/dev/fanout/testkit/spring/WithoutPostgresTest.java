@@ -8,6 +8,7 @@ import dev.fanout.Append;
 import dev.fanout.EntityRef;
 import dev.fanout.spring.boot.autoconfigure.FanoutAutoConfiguration;
 import dev.fanout.testkit.spring.internal.RecordingAppenderAutoConfiguration;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -58,6 +59,24 @@ class WithoutPostgresTest {
         events.assertAppended(ORDER, "placed");
         assertThatThrownBy(() -> events.assertAppended(ORDER, "paid")).hasMessageContainingAll("[paid]", "placed for");
         assertThatThrownBy(events::assertNothingAppended).isInstanceOf(AssertionError.class);
+    }
+
+    @Test
+    void theRecorderListsTimersAndRestoresThemOnRollback() {
+        var transaction =
+                new TransactionTemplate(new JdbcTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
+        events.schedule("expire", Instant.EPOCH, PLACED);
+        transaction.executeWithoutResult(status -> {
+            assertThat(events.cancel("expire")).isTrue();
+            events.schedule("expire", Instant.EPOCH.plusSeconds(1), PLACED);
+            events.schedule("other", Instant.EPOCH, PLACED);
+            status.setRollbackOnly();
+        });
+
+        assertThat(events.timers()).hasSize(1).containsEntry("expire", Instant.EPOCH);
+        assertThat(events.cancel("acme", "expire")).isFalse();
+        assertThatThrownBy(() -> events.schedule("expire", Instant.EPOCH, PLACED.stateJson("{}")))
+                .isInstanceOf(InvalidDataAccessApiUsageException.class);
     }
 
     @Test

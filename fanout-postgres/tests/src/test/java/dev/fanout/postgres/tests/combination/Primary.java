@@ -16,6 +16,8 @@ final class Primary {
     static final List<String> TENANTS = List.of("acme", "bolt");
     static final List<EntityRef> ENTITIES = entities();
 
+    final Deadlines deadlines = new Deadlines();
+
     private final Map<EntityRef, Long> amounts = new HashMap<>();
     private final Map<EntityRef, Long> lastWrites = new HashMap<>();
     private long writes;
@@ -42,7 +44,8 @@ final class Primary {
         Map<String, Object> payload = revision == 1
                 ? Map.of("area", region(entity), "sum", amount)
                 : Map.of("region", region(entity), "amount", amount);
-        fanout.inTransaction(tx -> fanout.append(tx, Append.to(entity).event(entity.type() + ".saved", payload)));
+        boolean byTimer = amounts.containsKey(entity) && amount % 3 == 0;
+        deadlines.append(fanout, Append.to(entity).event(entity.type() + ".saved", payload), byTimer);
         amounts.put(entity, amount);
         lastWrites.put(entity, writes);
     }
@@ -57,6 +60,7 @@ final class Primary {
     }
 
     void erased(EntityRef entity) {
+        deadlines.erased(entity);
         amounts.remove(entity);
     }
 

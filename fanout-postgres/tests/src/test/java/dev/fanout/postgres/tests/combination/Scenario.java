@@ -105,6 +105,7 @@ final class Scenario implements AutoCloseable {
             assertNoFalseAlarm();
         }
         trace.add("comparing");
+        primary.deadlines.cancelAll(fanout());
         catchUp();
         awaitOracle();
         trace.add("repairing");

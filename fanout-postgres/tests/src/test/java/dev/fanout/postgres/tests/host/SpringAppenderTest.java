@@ -18,6 +18,7 @@ import dev.fanout.spring.SpringAppender;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -70,6 +71,20 @@ class SpringAppenderTest {
         });
 
         assertThat(entities()).containsExactly("committed");
+    }
+
+    @Test
+    void timers_join_the_transaction() {
+        Runnable schedule = () -> appender.schedule("key", Instant.EPOCH, Engines.renamed("a"));
+        assertThatThrownBy(schedule::run).isInstanceOf(AppendRefusedException.class);
+        within(PROPAGATION_REQUIRED, schedule);
+        new TransactionTemplate(manager).executeWithoutResult(status -> {
+            assertThat(appender.cancel("key")).isTrue();
+            status.setRollbackOnly();
+        });
+
+        within(PROPAGATION_REQUIRED, () -> assertThat(appender.cancel("key")).isTrue());
+        assertThat(database.column("select key from fanout.timers")).isEmpty();
     }
 
     @Test

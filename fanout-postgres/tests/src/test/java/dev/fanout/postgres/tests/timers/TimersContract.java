@@ -134,7 +134,9 @@ abstract class TimersContract<T> {
         assertThat(received).extracting(Event::type).containsExactly("placed", "expired", "noted");
         assertThat(received.get(2).payload().json()).isEqualTo("[\"a,\\\"{b}\"]");
         assertThat(received.get(2).headers()).containsEntry("by", "ada").hasSize(1);
-        assertThat(fanout.inTransaction(tx -> fanout.find(tx, ORDER)).orElseThrow().state())
+        assertThat(fanout.inTransaction(tx -> fanout.find(tx, ORDER))
+                        .orElseThrow()
+                        .state())
                 .isPresent();
         assertThat(cancel(fanout, "expire")).isFalse();
     }
