@@ -332,6 +332,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         // Poll for whatever was missed while the LISTEN connection was down.
         appended(WakeSource.POLL);
         published();
+        timers.signal();
         reconcileSoon();
     }
 
