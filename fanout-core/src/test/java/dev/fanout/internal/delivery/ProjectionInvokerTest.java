@@ -11,6 +11,7 @@ import dev.fanout.internal.await.WaiterRegistry;
 import dev.fanout.internal.cursor.CursorReporter;
 import dev.fanout.internal.cursor.Records;
 import dev.fanout.internal.lag.PartitionFailureBuffer;
+import dev.fanout.internal.runtime.ReplayScope;
 import dev.fanout.internal.runtime.TestPlatform;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.topology.ChildFilter;
@@ -66,6 +67,23 @@ class ProjectionInvokerTest {
 
         assertThat(deliveryResult.acknowledged()).isEqualTo(4);
         assertThat(hanging).isEmpty();
+    }
+
+    @Test
+    void replayed_and_new_events_of_one_batch_get_separate_calls() {
+        List<Event> mixed = new ArrayList<>(events());
+        mixed.set(0, mixed.get(0).asReplayed());
+        mixed.set(3, mixed.get(3).asReplayed());
+        List<String> calls = new ArrayList<>();
+
+        DeliveryResult deliveryResult = projectionInvoker.call(mixed, events -> {
+            calls.add(events.size() + (ReplayScope.isActive() ? " replayed" : " new"));
+            return events.stream().map(event -> Outcome.applied()).toList();
+        });
+
+        assertThat(calls).containsExactly("1 replayed", "2 new", "1 replayed");
+        assertThat(deliveryResult.acknowledged()).isEqualTo(4);
+        assertThat(ReplayScope.isActive()).isFalse();
     }
 
     @Test
