@@ -8,7 +8,6 @@ import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.runtime.ReplayScope;
 import dev.fanout.spi.Appends.EntityAppend;
 import dev.fanout.spi.internal.Timers;
-import dev.fanout.spi.internal.Timers.Key;
 import dev.fanout.spi.internal.Timers.Timer;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -26,7 +25,7 @@ public final class TimerScheduler<T> {
 
     /** Stores a timer. The planner validates and encodes the append as if it were written now. */
     public void schedule(T tx, String name, Instant dueAt, Append append, Supplier<AppendPlan> planner) {
-        Key key = new Key(append.entity().tenant(), name);
+        Timers.Key key = new Timers.Key(append.entity().tenant(), name);
         Timers.check(dueAt, append);
         if (ReplayScope.isActive()) {
             return;
@@ -41,7 +40,7 @@ public final class TimerScheduler<T> {
 
     /** Deletes a timer, and returns whether it existed. */
     public boolean cancel(T tx, String tenant, String name) {
-        Key key = new Key(tenant, name);
+        Timers.Key key = new Timers.Key(tenant, name);
         return !ReplayScope.isActive() && timers().cancel(tx, key);
     }
 

@@ -19,7 +19,6 @@ import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.Timers;
 import dev.fanout.spi.internal.Timers.Due;
-import dev.fanout.spi.internal.Timers.Key;
 import dev.fanout.spi.internal.Timers.Retry;
 import dev.fanout.spi.internal.Timers.Target;
 import java.time.Duration;
@@ -63,7 +62,7 @@ final class TimerWorker<T> implements Worker {
     private final Backoff refusalBackoff;
 
     /** The halves of failed batches. */
-    private final Deque<List<Key>> suspects = new ArrayDeque<>();
+    private final Deque<List<Timers.Key>> suspects = new ArrayDeque<>();
 
     private int blockedPolls;
     private volatile long fastPollUntil;
@@ -115,7 +114,7 @@ final class TimerWorker<T> implements Worker {
     }
 
     /** Runs one transaction, and returns whether it found a timer that was not locked. */
-    private boolean fire(Timers<T> timers, List<Key> only) {
+    private boolean fire(Timers<T> timers, List<Timers.Key> only) {
         Batch batch = new Batch();
         try {
             timers.fire(only, BATCH_SIZE, settings.slabBytes(), batch);
@@ -135,7 +134,8 @@ final class TimerWorker<T> implements Worker {
     private void isolate(Timers<T> timers, List<Due> claimed, RuntimeException failure) {
         boolean outage = failure instanceof StoreUnavailableException;
         if (claimed.size() > 1) {
-            List<Key> keys = claimed.stream().map(due -> due.timer().key()).toList();
+            List<Timers.Key> keys =
+                    claimed.stream().map(due -> due.timer().key()).toList();
             suspects.push(keys.subList(keys.size() / 2, keys.size()));
             suspects.push(keys.subList(0, keys.size() / 2));
         } else if (claimed.size() == 1) {
@@ -171,10 +171,10 @@ final class TimerWorker<T> implements Worker {
         private List<Due> claimed = List.of();
 
         @Override
-        public List<Key> fire(T tx, List<Due> due) {
+        public List<Timers.Key> fire(T tx, List<Due> due) {
             claimed = due;
             Layout current = layoutFor(tx);
-            List<Key> finished = new ArrayList<>();
+            List<Timers.Key> finished = new ArrayList<>();
             Set<EntityRef> absent = new HashSet<>();
             Set<EntityRef> deleting = new HashSet<>();
             for (Due one : due) {

@@ -3,7 +3,7 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.Status;
 import dev.fanout.spi.internal.TimerProblems;
-import dev.fanout.spi.internal.Timers.Key;
+import dev.fanout.spi.internal.Timers;
 import dev.fanout.spi.internal.Timers.Timer;
 import java.time.Duration;
 import java.time.Instant;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** The committed timers. */
 final class TimerTable {
 
-    private final Map<Key, TimerRow> rows = new LinkedHashMap<>();
+    private final Map<Timers.Key, TimerRow> rows = new LinkedHashMap<>();
     private final UndoLog undoLog;
 
     /** A timer with the time of its next attempt, and its entity's version at scheduling. */
@@ -34,7 +34,7 @@ final class TimerTable {
         this.undoLog = undoLog;
     }
 
-    Optional<TimerRow> find(Key key) {
+    Optional<TimerRow> find(Timers.Key key) {
         return Optional.ofNullable(rows.get(key));
     }
 
@@ -52,7 +52,7 @@ final class TimerTable {
     }
 
     /** Applies a transaction's writes, in which an empty value is a deletion. */
-    void commit(Map<Key, Optional<TimerRow>> writes) {
+    void commit(Map<Timers.Key, Optional<TimerRow>> writes) {
         writes.forEach((key, row) -> row.ifPresentOrElse(this::put, () -> undoLog.remove(rows, key)));
     }
 
