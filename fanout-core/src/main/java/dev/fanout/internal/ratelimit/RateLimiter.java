@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RateLimiter {
 
+    private static final long UNKNOWN_STAMP = -1;
+
     private final @Nullable RateLimitRecords records;
     private final ChildRegistry<?> childRegistry;
     private final Platform platform;
@@ -136,8 +138,14 @@ public final class RateLimiter {
     @SuppressWarnings("ReferenceEquality") // the registry replaces its list on each change
     private void update(RateLimitRecords from, long stamp) {
         Snapshot known = snapshot;
-        if (stamp != known.stamp() || known.declarations() != childRegistry.all()) {
-            snapshot = snapshot(stamp, stamp == 0 ? List.of() : from.list());
+        if (stamp != known.stamp()) {
+            // MUST NOT label the limits with the survey's stamp, which may be older: a reset brings that stamp back, and
+            // the override would stay in force.
+            long before = from.stamp();
+            List<Limit> stored = from.list();
+            snapshot = snapshot(from.stamp() == before ? before : UNKNOWN_STAMP, stored);
+        } else if (known.declarations() != childRegistry.all()) {
+            snapshot = snapshot(stamp, known.stored());
         }
         if (stamp != 0) {
             hasHadLimits = true;

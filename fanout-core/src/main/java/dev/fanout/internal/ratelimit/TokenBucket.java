@@ -93,7 +93,7 @@ public final class TokenBucket {
     /** Takes up to {@code wanted} of the permits that are set aside for a caller, and returns the rest to the bucket. */
     public synchronized int collect(Ticket ticket, int wanted) {
         int taken = Math.min(wanted, ticket.granted);
-        permits += ticket.granted - taken;
+        add(ticket.granted - taken);
         ticket.granted = 0;
         waiting.remove(ticket);
         return taken;
@@ -108,7 +108,7 @@ public final class TokenBucket {
 
     /** Returns unused permits. If the caller has used more than it took, the next reservations pay for the excess. */
     public synchronized void settle(int taken, int used) {
-        permits += taken - used;
+        add(taken - used);
         if (used > 0) {
             usedAt = platform.nanoTime();
         }
@@ -152,12 +152,17 @@ public final class TokenBucket {
         long now = platform.nanoTime();
         if (reserved && now - startsAt >= 0) {
             reserved = false;
-            permits += size;
+            add(size);
             // Counts from now, not from the start: a caller that polls rarely would find only expired permits.
             usedAt = now;
         } else if (permits > 0 && now - usedAt > EXPIRE_AFTER) {
             permits = 0;
         }
+    }
+
+    /** Without the cap, permits that return after another caller has reserved more would add up to a burst. */
+    private void add(int more) {
+        permits = Math.min(permits + more, fullSize);
     }
 
     private void distribute() {

@@ -6,6 +6,11 @@ import static dev.fanout.postgres.tests.kit.Engines.STREAM;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.util.Objects;
+import dev.fanout.spi.Layout;
+import dev.fanout.internal.topology.ChildRegistry;
+import dev.fanout.internal.ratelimit.TokenBucket;
+import dev.fanout.internal.ratelimit.RateLimiter;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.ChildSpec;
 import dev.fanout.ConsumerSpec;
@@ -161,6 +166,26 @@ class RateLimitStoreTest {
         database.execute("update fanout.rate_schedule set reserved_at = reserved_at - interval '1 day'");
         records.sweep();
         assertThat(database.number("select count(*) from fanout.rate_schedule")).isZero();
+    }
+
+    @Test
+    void an_override_that_is_set_and_reset_between_two_surveys_ends() {
+        PostgresStore store = PostgresStore.of(pool);
+        Fanout<Connection> fanout = Engines.on(store, 1).child("partner", child -> child.of(STREAM).projection(event -> count())).build();
+        engines.add(fanout);
+        RateLimiter limiter = new RateLimiter(store, new ChildRegistry<>(List.of()), Engines.BRISK);
+        fanout.rateLimits().set(Target.ofRebuild("partner"), HOURLY);
+        Layout layout = store.leases().survey().layout();
+
+        fanout.rateLimits().set(CHILD, HOURLY);
+        limiter.onSurvey(layout, List.of(), false);
+        TokenBucket bucket = Objects.requireNonNull(limiter.childBucket("partner", false));
+        bucket.settle(100, 0);
+        assertThat(bucket.take(100)).as("returned permits build no burst").isOne();
+        fanout.rateLimits().reset(CHILD);
+        limiter.onSurvey(store.leases().survey().layout(), List.of(), false);
+
+        assertThat(limiter.childBucket("partner", false)).isNull();
     }
 
     private Outcome count() {
