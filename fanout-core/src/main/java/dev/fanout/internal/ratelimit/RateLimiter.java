@@ -139,7 +139,8 @@ public final class RateLimiter {
     private void update(RateLimitRecords from, long stamp) {
         Snapshot known = snapshot;
         if (stamp != known.stamp()) {
-            // MUST NOT label the limits with the survey's stamp, which may be older: a reset brings that stamp back, and
+            // MUST NOT label the limits with the survey's stamp, which may be older: a reset brings that stamp back,
+            // and
             // the override would stay in force.
             long before = from.stamp();
             List<Limit> stored = from.list();

@@ -6,11 +6,6 @@ import static dev.fanout.postgres.tests.kit.Engines.STREAM;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.util.Objects;
-import dev.fanout.spi.Layout;
-import dev.fanout.internal.topology.ChildRegistry;
-import dev.fanout.internal.ratelimit.TokenBucket;
-import dev.fanout.internal.ratelimit.RateLimiter;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.ChildSpec;
 import dev.fanout.ConsumerSpec;
@@ -22,8 +17,12 @@ import dev.fanout.Rate;
 import dev.fanout.RateLimits.Limit;
 import dev.fanout.RateLimits.Target;
 import dev.fanout.Status;
+import dev.fanout.internal.ratelimit.RateLimiter;
+import dev.fanout.internal.ratelimit.TokenBucket;
+import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
+import dev.fanout.spi.Layout;
 import dev.fanout.spi.internal.RateLimitRecords;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -31,6 +30,7 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
@@ -171,7 +171,9 @@ class RateLimitStoreTest {
     @Test
     void an_override_that_is_set_and_reset_between_two_surveys_ends() {
         PostgresStore store = PostgresStore.of(pool);
-        Fanout<Connection> fanout = Engines.on(store, 1).child("partner", child -> child.of(STREAM).projection(event -> count())).build();
+        Fanout<Connection> fanout = Engines.on(store, 1)
+                .child("partner", child -> child.of(STREAM).projection(event -> count()))
+                .build();
         engines.add(fanout);
         RateLimiter limiter = new RateLimiter(store, new ChildRegistry<>(List.of()), Engines.BRISK);
         fanout.rateLimits().set(Target.ofRebuild("partner"), HOURLY);
