@@ -30,7 +30,7 @@ public record Rate(long events, Duration period) {
             throw new IllegalArgumentException(
                     "a rate of " + events + " events; use 1 to " + MAX_EVENTS + ", or pause the child to stop it");
         }
-        if (Objects.requireNonNull(period, "period").getNano() != 0
+        if (Objects.requireNonNull(period, "period").toNanosPart() != 0
                 || period.toSeconds() < 1
                 || period.compareTo(Duration.ofDays(1)) > 0) {
             throw new IllegalArgumentException(
