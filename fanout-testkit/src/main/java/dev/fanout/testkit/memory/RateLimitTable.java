@@ -84,7 +84,7 @@ final class RateLimitTable {
 
     void put(Target target, Source source, Rate rate) {
         // The multiplier scatters the stamps, so that different sets of rows have different sums.
-        undoLog.put(rows, new Key(target, source), new Row(rate, (++stamps * 0x9E3779B97F4A7C15L >>> 33) + 1));
+        undoLog.put(rows, new Key(target, source), new Row(rate, ((++stamps * 0x9E3779B97F4A7C15L) >>> 33) + 1));
     }
 
     boolean remove(Target target, Source source) {
