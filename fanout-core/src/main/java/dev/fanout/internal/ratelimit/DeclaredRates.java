@@ -10,14 +10,18 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.internal.RateLimitRecords;
 import dev.fanout.spi.internal.RateLimitRecords.Source;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /**
- * Stores the lowest rate that a live node declares. Each node advertises its rates as capabilities. It lowers a stored
- * rate at once, and raises or removes one when no live node advertises it. A rolling deploy therefore never exceeds the
- * limit of either release, and a stored limit stays while no node runs.
+ * Stores the lowest rate that a live node declares. Each node advertises its rates as capabilities, so all nodes compute
+ * the same value. A limit therefore holds throughout a rolling deploy, and stays stored while no node runs.
  */
 public final class DeclaredRates {
 
@@ -32,8 +36,12 @@ public final class DeclaredRates {
 
     /** Ends with a parenthesis, so that earlier releases do not show it as a child. */
     private static String capability(Target target, Rate rate) {
+        return prefix(target) + rate + ")";
+    }
+
+    private static String prefix(Target target) {
         String name = String.join("\n", target.child(), target.scope().name(), target.tenant(), target.instance());
-        return "#rate(" + Filters.fingerprint(name) + " " + rate + ")";
+        return "#rate(" + Filters.fingerprint(name) + " ";
     }
 
     /** Updates the stored rates of the attached children that this node declares. Returns whether it changed any. */
@@ -47,18 +55,17 @@ public final class DeclaredRates {
         limits.forEach(limit -> limit.declared().ifPresent(rate -> stored.put(limit.target(), rate)));
         boolean changed = false;
         for (ChildSpec<?> child : children) {
-            for (Map.Entry<Target, Rate> own : child.rates().entrySet()) {
-                if (layout.attachment(child.name()).isPresent()
-                        && replaces(own.getKey(), own.getValue(), stored, alive)) {
-                    records.put(own.getKey(), Source.DECLARED, own.getValue());
-                    changed = true;
-                }
-            }
-            for (Map.Entry<Target, Rate> other : stored.entrySet()) {
-                if (other.getKey().child().equals(child.name())
-                        && !child.rates().containsKey(other.getKey())
-                        && !isAdvertised(other.getKey(), other.getValue(), alive)) {
-                    records.remove(other.getKey(), Source.DECLARED);
+            Set<Target> targets = new LinkedHashSet<>(child.rates().keySet());
+            stored.keySet().stream()
+                    .filter(target -> target.child().equals(child.name()))
+                    .forEach(targets::add);
+            for (Target target : targets) {
+                Optional<Rate> lowest = lowest(target, child, alive);
+                if (!lowest.equals(Optional.ofNullable(stored.get(target)))
+                        && layout.attachment(child.name()).isPresent()) {
+                    lowest.ifPresentOrElse(
+                            rate -> records.put(target, Source.DECLARED, rate),
+                            () -> records.remove(target, Source.DECLARED));
                     changed = true;
                 }
             }
@@ -66,15 +73,14 @@ public final class DeclaredRates {
         return changed;
     }
 
-    private static boolean replaces(Target target, Rate own, Map<Target, Rate> stored, List<Node> alive) {
-        Rate current = stored.get(target);
-        return current == null
-                || own.eventsPerSecond() < current.eventsPerSecond()
-                || (!own.equals(current) && !isAdvertised(target, current, alive));
-    }
-
-    private static boolean isAdvertised(Target target, Rate rate, List<Node> alive) {
-        String capability = capability(target, rate);
-        return alive.stream().anyMatch(node -> node.children().contains(capability));
+    /** Breaks ties by the period, so that all nodes choose the same of two equal rates. */
+    private static Optional<Rate> lowest(Target target, ChildSpec<?> own, List<Node> alive) {
+        String prefix = prefix(target);
+        Stream<Rate> advertised = alive.stream()
+                .flatMap(node -> node.children().stream())
+                .filter(capability -> capability.startsWith(prefix))
+                .map(capability -> Rate.parse(capability.substring(prefix.length(), capability.length() - 1)));
+        return Stream.concat(advertised, Stream.ofNullable(own.rates().get(target)))
+                .min(Comparator.comparingDouble(Rate::eventsPerSecond).thenComparing(Rate::period));
     }
 }

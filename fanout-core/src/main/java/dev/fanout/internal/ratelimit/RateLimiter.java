@@ -111,8 +111,11 @@ public final class RateLimiter {
     /** Applies changed limits, and stores this node's declarations. MUST run before the node starts a worker. */
     public void onSurvey(Layout layout, List<Node> alive, boolean stopping) {
         if (records != null) {
-            update(records, records.surveyedStamp());
+            long surveyed = records.surveyedStamp();
+            update(records, surveyed);
+            // Limits that are newer than the survey may come from a node that it does not show yet.
             if (!stopping
+                    && snapshot.stamp() == surveyed
                     && !snapshot.limited().isEmpty()
                     && DeclaredRates.store(childRegistry.all(), snapshot.stored(), layout, alive, records)) {
                 refresh();

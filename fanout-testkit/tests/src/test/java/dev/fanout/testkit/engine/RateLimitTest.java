@@ -237,7 +237,11 @@ class RateLimitTest extends VirtualScene {
         backlog(unlimited, 1_000);
         assertThat(count(WINDOW)).isBetween(95L, 105L);
 
+        // Only the node without a rate can react meanwhile, and it must keep the other node's limit.
+        platforms.get(1).stop();
         slow.close();
+        assertThat(count(Duration.ofSeconds(3))).isLessThan(70);
+        platforms.get(1).resume();
         time.pass(Duration.ofSeconds(3));
         assertThat(count(WINDOW)).isBetween(190L, 210L);
 
