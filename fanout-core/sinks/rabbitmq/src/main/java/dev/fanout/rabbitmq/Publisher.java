@@ -47,7 +47,8 @@ final class Publisher {
     }
 
     /** Queues a message. It is not sent if the result is cancelled or has failed by its turn. */
-    @SuppressWarnings("FutureReturnValueIgnored") // The callback cannot fail.
+    // The callback cannot fail, and the set compares futures by identity.
+    @SuppressWarnings({"FutureReturnValueIgnored", "CollectionUndefinedEquality"})
     CompletableFuture<Outcome> publish(Message message) {
         CompletableFuture<Outcome> result = new CompletableFuture<>();
         // Register first: a block that begins after the check below then fails this message too.

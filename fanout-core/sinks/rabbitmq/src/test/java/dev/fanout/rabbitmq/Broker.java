@@ -85,7 +85,7 @@ final class Broker {
         Runtime.getRuntime().addShutdownHook(new Thread(this::remove));
         await().atMost(PATIENCE)
                 .ignoreExceptions()
-                .untilAsserted(() -> new Socket(InetAddress.getByName(HOST), epmdPort).close());
+                .untilAsserted(() -> new Socket(InetAddress.getLoopbackAddress(), epmdPort).close());
     }
 
     /** Returns the running broker. Skips the test if RabbitMQ is not installed, except in CI. */
