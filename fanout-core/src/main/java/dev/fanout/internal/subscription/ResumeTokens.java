@@ -82,7 +82,7 @@ final class ResumeTokens {
     /** Returns the checksum of the bytes before the buffer's position. */
     private static int checksum(ByteBuffer bytes) {
         CRC32 crc = new CRC32();
-        crc.update(bytes.array(), 0, bytes.position());
+        crc.update(bytes.slice(0, bytes.position()));
         return (int) crc.getValue();
     }
 
