@@ -11,6 +11,7 @@ import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.StreamPartition;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -146,7 +147,8 @@ final class TailReader {
     }
 
     private static long micros(Published record) {
-        return record.at().getEpochSecond() * 1_000_000 + record.at().getNano() / 1_000;
+        Instant at = record.at();
+        return at.getEpochSecond() * 1_000_000 + at.getNano() / 1_000;
     }
 
     private List<Published> read(int partition, long from, int count) {
