@@ -44,8 +44,7 @@ final class TailCommand implements Action {
         Inspector.Tail page = session.fanout().inspect().tail(stream, position, most);
         position = page.next();
         if (page.gap()) {
-            session.output()
-                    .note("gap: records may be missing here, because of retention or a database restore");
+            session.output().note("gap: records may be missing here, because of retention or a database restore");
         }
         for (Inspector.Published published : page.records()) {
             Event event = published.event();
