@@ -11,6 +11,7 @@ server.address: 127.0.0.1
 shop:
   index-directory: order-index
   reminder-delay: 24h
+  payment-period: 72h
 
 spring:
   application.name: shop

@@ -3,6 +3,7 @@ package com.example.recipes;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
@@ -14,6 +15,7 @@ import dev.fanout.documents.DocumentStream;
 import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
+import dev.fanout.testkit.TestTime;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -71,7 +73,13 @@ class RecipesTest {
         partner.createContext("/shipments", this::ship);
         partner.start();
         database.execute(String.join(
-                ";", blocks("sql", "recipes/search-over-existing-tables.md", "recipes/consume-a-message-once.md")));
+                ";",
+                blocks(
+                        "sql",
+                        "recipes/search-over-existing-tables.md",
+                        "recipes/consume-a-message-once.md",
+                        "recipes/expire-an-unpaid-order.md",
+                        "recipes/invalidate-a-local-cache.md")));
         database.execute("insert into brand values (1, 'Acme')");
         database.execute("insert into product values (1, 'Teapot', 1), (2, 'Kettle', 1), (3, 'Teapot', null)");
         database.execute("create table invoice (order_id text)");
@@ -164,6 +172,36 @@ class RecipesTest {
 
         Drained.await(fanout, TIMEOUT);
         assertThat(database.column("select cents from balance")).containsExactly("530");
+    }
+
+    @Test
+    void an_unpaid_order_expires_and_a_paid_one_keeps_its_reservation(TestDatabase database) {
+        Checkout checkout = context.getBean(Checkout.class);
+        checkout.reserve("late");
+        checkout.reserve("prompt");
+        TestTime.advance(Duration.ofMinutes(20), fanout);
+        checkout.pay("prompt");
+
+        TestTime.advance(Duration.ofMinutes(10), fanout);
+
+        assertThat(database.column("select order_id from reservation")).containsExactly("prompt");
+        assertThatIllegalStateException().isThrownBy(() -> checkout.pay("late"));
+    }
+
+    @Test
+    void a_cached_address_is_served_until_its_event_or_a_gap(TestDatabase database) {
+        Addresses addresses = context.getBean(Addresses.class);
+        assertThat(addresses.find("moving")).isNull();
+        database.execute("insert into shipping values ('moving', 'Old Street')");
+        assertThat(addresses.find("moving")).isEqualTo("Old Street");
+        database.execute("update shipping set address = 'Without Event'");
+        assertThat(addresses.find("moving")).isEqualTo("Old Street");
+        addresses.clear();
+        assertThat(addresses.find("moving")).isEqualTo("Without Event");
+
+        addresses.change("moving", "New Street");
+
+        await().atMost(TIMEOUT).until(() -> addresses.find("moving").equals("New Street"));
     }
 
     @Test

@@ -39,6 +39,13 @@ class CustomerSummaries {
                 .update();
     }
 
+    @OnEvent("order.expired")
+    void expired(OrderExpired order) {
+        jdbc.sql("update customer_summary set unpaid = unpaid - :total where customer = :customer")
+                .paramSource(order)
+                .update();
+    }
+
     /** Called before a rebuild replays the history. */
     @OnReset
     void reset() {

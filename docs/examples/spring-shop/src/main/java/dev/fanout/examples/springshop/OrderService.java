@@ -5,6 +5,9 @@ import dev.fanout.Append;
 import dev.fanout.spring.boot.EventAppender;
 import jakarta.persistence.EntityNotFoundException;
 import java.math.BigDecimal;
+import java.time.Duration;
+import java.time.Instant;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
 
@@ -12,10 +15,22 @@ import org.springframework.transaction.annotation.Transactional;
 @Service
 class OrderService {
 
+    /** The payment came after the deadline. */
+    static final class OrderExpiredException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        OrderExpiredException(long id) {
+            super("Order " + id + " has expired");
+        }
+    }
+
     private final OrderRepository orders;
     private final EventAppender events;
+    private final Duration paymentPeriod;
 
-    OrderService(OrderRepository orders, EventAppender events) {
+    OrderService(
+            OrderRepository orders, EventAppender events, @Value("${shop.payment-period}") Duration paymentPeriod) {
+        this.paymentPeriod = paymentPeriod;
         this.orders = orders;
         this.events = events;
     }
@@ -23,7 +38,11 @@ class OrderService {
     @Transactional
     long place(String customer, String product, BigDecimal total) {
         OrderPlaced placed = orders.save(new Order(customer, product, total)).placed();
-        events.append(Append.to("order", Long.toString(placed.orderId())).event("order.placed", placed));
+        String id = Long.toString(placed.orderId());
+        events.append(Append.to("order", id).event("order.placed", placed));
+        Append expiry =
+                Append.to("order", id).event("order.expired", new OrderExpired(placed.orderId(), customer, total));
+        events.schedule("expire/" + id, Instant.now().plus(paymentPeriod), expiry);
         return placed.orderId();
     }
 
@@ -32,6 +51,10 @@ class OrderService {
         // The row lock keeps two concurrent payments from appending two events.
         Order order = orders.findForUpdateById(id).orElseThrow(() -> new EntityNotFoundException("No order " + id));
         if (!order.isPaid()) {
+            // If the payment and the deadline coincide, either this call or the timer wins.
+            if (!events.cancel("expire/" + id)) {
+                throw new OrderExpiredException(id);
+            }
             OrderPaid paid = order.pay();
             events.append(Append.to("order", Long.toString(id)).event("order.paid", paid));
         }

@@ -93,4 +93,9 @@ class ShopController {
     ProblemDetail notFound(EntityNotFoundException e) {
         return ProblemDetail.forStatusAndDetail(HttpStatus.NOT_FOUND, e.getMessage());
     }
+
+    @ExceptionHandler
+    ProblemDetail expired(OrderService.OrderExpiredException e) {
+        return ProblemDetail.forStatusAndDetail(HttpStatus.CONFLICT, e.getMessage());
+    }
 }

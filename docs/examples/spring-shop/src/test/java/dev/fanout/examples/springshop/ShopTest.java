@@ -14,14 +14,21 @@ import dev.fanout.examples.springshop.PaymentReminders.Reminder;
 import dev.fanout.examples.springshop.ShopController.NewOrder;
 import dev.fanout.testkit.spring.AutoConfigureFanout;
 import dev.fanout.testkit.spring.FanoutTester;
+import java.io.IOException;
 import java.math.BigDecimal;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.context.SpringBootTest.WebEnvironment;
@@ -30,7 +37,6 @@ import org.springframework.http.HttpStatus;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.RequestEntity;
 import org.springframework.http.ResponseEntity;
-import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.LinkedMultiValueMap;
 import org.springframework.util.MultiValueMap;
 import org.springframework.web.util.HtmlUtils;
@@ -41,8 +47,7 @@ import org.springframework.web.util.HtmlUtils;
         webEnvironment = WebEnvironment.RANDOM_PORT,
         properties = {
             "management.endpoint.health.show-details=always",
-            "shop.index-directory=target/order-index-${random.uuid}",
-            "shop.reminder-delay=1s"
+            "shop.index-directory=target/order-index-${random.uuid}"
         })
 class ShopTest {
 
@@ -95,16 +100,44 @@ class ShopTest {
     }
 
     @Test
-    void only_an_unpaid_order_gets_a_reminder(@Autowired OrderService orders, @Autowired TransactionTemplate tx) {
-        // One transaction, so that the payment cannot lose a race with the delay.
-        tx.executeWithoutResult(status -> orders.pay(orders.place("alan", "Mug", BigDecimal.TEN)));
+    void only_an_unpaid_order_gets_a_reminder_and_expires() {
+        pay(place("alan", "Mug", "10.00"));
         long unpaid = place("alan", "Saucer", "4.00");
 
-        // awaitCaughtUp does not wait for a delay to pass.
-        await().atMost(Duration.ofSeconds(30))
-                .untilAsserted(() -> assertThat(http.getForObject("/reminders", Reminder[].class))
-                        .filteredOn(reminder -> reminder.customer().equals("alan"))
-                        .containsExactly(new Reminder(unpaid, "alan")));
+        fanout.advanceTime(Duration.ofHours(24));
+
+        assertThat(http.getForObject("/reminders", Reminder[].class))
+                .filteredOn(reminder -> reminder.customer().equals("alan"))
+                .containsExactly(new Reminder(unpaid, "alan"));
+        assertThat(http.getForObject("/customers/alan", Summary.class).unpaid()).isEqualByComparingTo("4");
+
+        fanout.advanceTime(Duration.ofHours(48));
+
+        assertThat(http.getForObject("/customers/alan", Summary.class).unpaid()).isZero();
+        assertThat(pay(unpaid)).isEqualTo(HttpStatus.CONFLICT);
+    }
+
+    @Test
+    @Timeout(120)
+    void the_live_feed_resumes_after_a_disconnect_and_announces_a_gap() throws Exception {
+        assertThat(http.getForObject("/", String.class)).contains("EventSource");
+        String token;
+        try (Stream<String> lines = feed("")) {
+            Iterator<String> feed = lines.iterator();
+            place("frances", "Jug", "5.00");
+            token = readUntil(feed, "Jug");
+        }
+
+        place("frances", "Tray", "6.00");
+
+        try (Stream<String> lines = feed(token)) {
+            assertThat(lines.takeWhile(line -> !line.contains("Tray")).toList())
+                    .contains("event:order.placed")
+                    .noneMatch(line -> line.contains("Jug") || line.contains("event:gap"));
+        }
+        try (Stream<String> lines = feed("not-a-token")) {
+            assertThat(readUntil(lines.iterator(), "INVALID_TOKEN")).isNotEmpty();
+        }
     }
 
     @Test
@@ -156,6 +189,22 @@ class ShopTest {
                 .body(fields);
         assertThat(http.exchange(request, String.class).getStatusCode().isError())
                 .isFalse();
+    }
+
+    private Stream<String> feed(String lastEventId) throws IOException, InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(URI.create(http.getRootUri() + "/orders/events"))
+                .header("Last-Event-ID", lastEventId)
+                .build();
+        return HttpClient.newHttpClient().send(request, BodyHandlers.ofLines()).body();
+    }
+
+    /** Reads up to the line that contains the text, and returns the last event id. */
+    private static String readUntil(Iterator<String> feed, String text) {
+        String id = "";
+        for (String line = feed.next(); !line.contains(text); line = feed.next()) {
+            id = line.startsWith("id:") ? line.substring(3) : id;
+        }
+        return id;
     }
 
     private long place(String customer, String product, String total) {

@@ -23,8 +23,8 @@ public final class DemoLauncher {
 
     private static final String INSTRUCTIONS = """
 
-            The shop is running; Ctrl-C stops it. Open the console at URL/fanout
-            and try these in another terminal.
+            The shop is running; Ctrl-C stops it. Open the live page at URL/
+            and the console at URL/fanout, and try these in another terminal.
 
             # Place two orders and pay the first
             curl -w '\\n' URL/orders -H 'Content-Type: application/json' -d '{"customer":"ada","product":"Blue teapot","total":24.50}'
@@ -35,7 +35,7 @@ public final class DemoLauncher {
             curl -w '\\n' URL/customers/ada
             curl -w '\\n' 'URL/search?q=teapot'
 
-            # An order that is unpaid after 10 seconds gets a reminder
+            # An order that is unpaid after 10 seconds gets a reminder. After a minute it expires.
             curl -w '\\n' URL/reminders
 
             # An order above the credit limit is parked. The console shows it, with the cause.
@@ -102,7 +102,9 @@ public final class DemoLauncher {
                 "shop.index-directory",
                 index.toString(),
                 "shop.reminder-delay",
-                "10s");
+                "10s",
+                "shop.payment-period",
+                "60s");
     }
 
     /** Returns the preferred port or, if it is taken, 0, which makes the server choose a free one. */

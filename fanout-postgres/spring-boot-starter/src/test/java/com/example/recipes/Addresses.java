@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package com.example.recipes;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import dev.fanout.Append;
+import dev.fanout.Event;
+import dev.fanout.spring.boot.EventAppender;
+import dev.fanout.spring.boot.FanoutSubscriber;
+import java.time.Duration;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.stereotype.Service;
+import org.springframework.transaction.annotation.Transactional;
+
+// snippet: recipe-cache
+@Service
+class Addresses {
+    private final JdbcTemplate jdbc;
+    private final EventAppender events;
+    private volatile Cache<String, String> cache = emptyCache();
+
+    Addresses(JdbcTemplate jdbc, EventAppender events) {
+        this.jdbc = jdbc;
+        this.events = events;
+    }
+
+    public String find(String orderId) {
+        String sql = "select max(address) from shipping where order_id = ?"; // null if absent
+        return cache.get(orderId, id -> jdbc.queryForObject(sql, String.class, id));
+    }
+
+    @Transactional
+    public void change(String orderId, String address) {
+        jdbc.update(
+                "insert into shipping values (?, ?) on conflict (order_id) do update set address = excluded.address",
+                orderId,
+                address);
+        events.append(Append.to("order", orderId).event("order.readdressed", null));
+    }
+
+    @FanoutSubscriber(stream = "orders", types = "order.readdressed", onGap = "clear")
+    public void evict(Event event) {
+        cache.asMap().compute(event.entity().id(), (id, old) -> null); // waits for a running load
+    }
+
+    public void clear() {
+        cache = emptyCache(); // invalidateAll() would miss a running load
+    }
+
+    private static Cache<String, String> emptyCache() {
+        return Caffeine.newBuilder()
+                .maximumSize(10_000)
+                .expireAfterWrite(Duration.ofHours(1))
+                .build();
+    }
+}
+// end
