@@ -32,7 +32,7 @@ class Checkout {
         if (!events.cancel("expire/" + id)) {
             throw new IllegalStateException("order " + id + " is not waiting for payment");
         }
-        events.append(Append.to("order", id).event("order.paid", null));
+        events.append(Append.to("order", id).event("order.confirmed", null));
     }
 }
 // end
