@@ -731,6 +731,9 @@
                   <exclude>dev.fanout.spring.boot.FanoutProjection#retrySchedule()</exclude>
                   <exclude>dev.fanout.spring.boot.FanoutProjection#audit()</exclude>
                   <exclude>dev.fanout.spring.boot.FanoutProjection#auditBean()</exclude>
+                  <exclude>dev.fanout.spring.boot.FanoutConsumer#rate()</exclude>
+                  <exclude>dev.fanout.spring.boot.FanoutProjection#rate()</exclude>
+                  <exclude>dev.fanout.spring.boot.FanoutProjection#rebuildRate()</exclude>
                 </excludes>
                 <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
                 <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
