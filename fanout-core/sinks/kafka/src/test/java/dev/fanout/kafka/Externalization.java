@@ -14,8 +14,10 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.event.EventListener;
 import org.springframework.context.expression.BeanFactoryResolver;
 import org.springframework.expression.spel.support.StandardEvaluationContext;
+import org.springframework.messaging.Message;
 import org.springframework.modulith.events.EventExternalizationConfiguration;
 import org.springframework.modulith.events.support.BrokerRouting;
+import org.springframework.util.Assert;
 
 // snippet: recipe-externalized
 @Configuration
@@ -37,6 +39,7 @@ class Externalization {
         }
         BrokerRouting routing = BrokerRouting.of(modulith.determineTarget(event), spel);
         Object payload = modulith.map(event);
+        Assert.state(!(payload instanceof Message), "map the event to its payload, not to a Message");
         String key = routing.getKey(payload);
         Append append = Append.to(routing.getTarget(payload), key != null ? key : "" + UUID.randomUUID())
                 .event(event.getClass().getSimpleName(), payload);

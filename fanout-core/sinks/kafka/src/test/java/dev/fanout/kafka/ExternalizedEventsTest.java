@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.messaging.support.GenericMessage;
 import org.springframework.modulith.events.EventExternalizationConfiguration;
 import org.springframework.modulith.events.Externalized;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -42,6 +43,9 @@ class ExternalizedEventsTest {
 
     @Externalized("undeclared")
     public record Forgotten(String id) {}
+
+    @Externalized("audit-events")
+    public record Wrapped(String id) {}
 
     public record Internal(String id) {}
 
@@ -63,6 +67,7 @@ class ExternalizedEventsTest {
             context.registerBean(
                     EventExternalizationConfiguration.class,
                     () -> EventExternalizationConfiguration.defaults("dev.fanout.kafka")
+                            .mapping(Wrapped.class, GenericMessage::new)
                             .headers(event -> Map.of("origin", "shop"))
                             .build());
             context.register(Externalization.class);
@@ -90,6 +95,9 @@ class ExternalizedEventsTest {
                 assertThatThrownBy(() ->
                                 transaction.executeWithoutResult(status -> context.publishEvent(new Forgotten("7"))))
                         .hasMessageContaining("undeclared");
+                assertThatThrownBy(() ->
+                                transaction.executeWithoutResult(status -> context.publishEvent(new Wrapped("7"))))
+                        .hasMessageContaining("not to a Message");
                 Drained.await(fanout, Duration.ofMinutes(2));
             }
         }
