@@ -394,7 +394,7 @@ public final class Fanout<T> implements AutoCloseable {
      * @param filter selects the events, after upcasting
      * @param tenant the only tenant whose events are delivered, or null for all tenants
      * @param token the position to resume from, or null or empty to start now. It may come from an untrusted client: it
-     *     does not select the tenant, and one that is malformed, foreign or too old causes a gap
+     *     does not select the tenant, and one that is malformed, too old or from another stream causes a gap
      * @param subscriber receives events and gaps
      * @return the handle that ends the subscription
      * @throws IllegalArgumentException if the stream does not exist, the tenant is invalid, or the filter names a type

@@ -125,12 +125,12 @@ final class TailReader {
     private List<Published> advance(PartitionSet set, long[] positions, int count) {
         List<Published> kept = new ArrayList<>();
         for (int partition = set.first(); partition < set.end(); partition++) {
-            List<Published> slab = read(partition, positions[partition], count);
+            List<Published> batch = read(partition, positions[partition], count);
             // Also moves a position back that a database restore has left beyond the head.
-            long retained = slab.isEmpty() ? heads[partition] : slab.get(0).position();
-            gap |= retained != positions[partition] || (!slab.isEmpty() && wasReplaced(partition, retained - 1));
+            long retained = batch.isEmpty() ? heads[partition] : batch.get(0).position();
+            gap |= retained != positions[partition] || (!batch.isEmpty() && wasReplaced(partition, retained - 1));
             positions[partition] = retained;
-            kept.addAll(slab);
+            kept.addAll(batch);
             kept.sort(OLDEST_FIRST);
             kept.subList(Math.min(count, kept.size()), kept.size()).clear();
         }

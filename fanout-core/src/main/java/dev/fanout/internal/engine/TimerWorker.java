@@ -33,7 +33,7 @@ import java.util.function.Supplier;
 
 /**
  * Fires due timers: one transaction deletes a batch of them and appends their events. Every node runs this worker without
- * a lease, because the row locks decide who fires a timer.
+ * a lease, because the row locks decide which node fires a timer.
  *
  * <p>The application locks a timer and its entity in either order, so this worker waits for neither. It skips what is
  * locked and polls again. A batch that fails is halved until the failing timer is alone, which is then postponed.

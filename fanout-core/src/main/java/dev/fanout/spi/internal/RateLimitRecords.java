@@ -31,7 +31,7 @@ public interface RateLimitRecords {
         return distances instanceof Provider provider ? Optional.of(provider.rateLimits()) : Optional.empty();
     }
 
-    /** Who has stored a rate. The names are stored. */
+    /** The origin of a stored rate. The names are stored. */
     enum Source {
         DECLARED,
         OPERATOR
