@@ -41,7 +41,7 @@ public interface Rebuilds<T> {
          * projection that does not override {@code reset}.
          */
         SIDE_EFFECTS,
-        /** Rebuilds although history that the child would need was pruned. */
+        /** Rebuilds although history that the child would need was pruned, or parked events may set timers. */
         INCOMPLETE
     }
 

@@ -22,6 +22,7 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.ProjectionAdapter;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.Upstream;
+import dev.fanout.spi.internal.Timers;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -76,6 +77,15 @@ public record RebuildPlanner<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
                     spec,
                     "it also got events of another stream, through a child that is detached, and would get none of these; pass"
                             + " INCOMPLETE to rebuild without them");
+        }
+        if (form == Form.IN_PLACE
+                && !effects
+                && !how.contains(Option.INCOMPLETE)
+                && Timers.of(store).filter(timers -> timers.hasParkedCalls(child)).isPresent()) {
+            throw refused(
+                    spec,
+                    "it has parked events, and a rebuild neither schedules nor cancels their timers: requeue or discard"
+                            + " them first, or pass INCOMPLETE if they set no timers");
         }
         return new History.Order(child, form, empties, effects, DeclarationMapper.epoch(store.platform()));
     }

@@ -36,7 +36,7 @@ public final class RebuildProblems {
                 child,
                 Severity.WARNING,
                 cause,
-                "Fix the cause and requeue the new generation's parked entities, cancel the rebuild, or force the switch.");
+                "Fix the cause and requeue the parked entities, cancel the rebuild, or force the switch.");
     }
 
     /**
@@ -45,10 +45,11 @@ public final class RebuildProblems {
      * @param missed whether the new generation has missed records, or its store was emptied
      * @param discarded whether it has discarded an event that the serving generation has applied
      * @param parked whether it has parked such an event
+     * @param timers whether the serving generation has parked events that may set timers, and the new one has not
      * @return the reason; empty if the rebuild may switch
      */
     public static Optional<String> switchBlocker(
-            Rebuilding rebuild, boolean missed, boolean discarded, boolean parked) {
+            Rebuilding rebuild, boolean missed, boolean discarded, boolean parked, boolean timers) {
         String start = "not switching: " + Attachment.copyOf(rebuild.child(), rebuild.generation());
         if (missed) {
             return Optional.of(start + " has lost events, because retention removed them or its store was emptied");
@@ -56,8 +57,12 @@ public final class RebuildProblems {
         if (discarded) {
             return Optional.of(start + " has discarded events that the serving generation has applied");
         }
-        return parked
-                ? Optional.of(start + " has parked events that the serving generation has applied")
+        if (parked) {
+            return Optional.of(start + " has parked events that the serving generation has applied");
+        }
+        return timers
+                ? Optional.of(start + " has replayed events that " + rebuild.child() + " has parked, and a replay neither"
+                        + " schedules nor cancels timers: requeue or discard them, or force the switch if they set none")
                 : Optional.empty();
     }
 }

@@ -148,6 +148,14 @@ public interface Timers<T> {
         return false;
     }
 
+    /**
+     * Returns whether a child has parked first deliveries that may schedule or cancel timers, which a replay would not
+     * do. False for a self-gated child, and if no timer was ever scheduled.
+     */
+    default boolean hasParkedCalls(String child) {
+        return false;
+    }
+
     /** Postpones timers after a failed attempt. Skips those that are locked or were rescheduled. */
     void postpone(List<Retry> retries);
 

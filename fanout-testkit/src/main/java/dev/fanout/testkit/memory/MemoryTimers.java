@@ -27,6 +27,7 @@ final class MemoryTimers implements Timers<MemoryTransaction> {
         return nodeConnection.read(() -> {
             tx.requireLive();
             database.transactions.lock(tx, timer.key());
+            database.timers.markUsed();
             long version = Optional.ofNullable(tx.entities.rows.get(timer.entity()))
                     .or(() -> database.entities.row(timer.entity()))
                     .map(EntityRow::version)
@@ -101,6 +102,14 @@ final class MemoryTimers implements Timers<MemoryTransaction> {
                         ? Target.GONE
                         : Target.LIVE)
                 .orElse(Target.ABSENT);
+    }
+
+    @Override
+    public boolean hasParkedCalls(String child) {
+        return nodeConnection.read(() -> database.layout.layout().attachment(child)
+                .filter(database.timers::mayBeUsedBy)
+                .filter(serving -> database.parked.hasFirstDeliveries(serving, null))
+                .isPresent());
     }
 
     @Override

@@ -201,6 +201,14 @@ final class ParkedTable {
         }
     }
 
+    /** Returns whether a child has parked first deliveries, other than those that the given generation has parked too. */
+    boolean hasFirstDeliveries(Layout.Attachment serving, Layout.@Nullable Attachment generation) {
+        return rows(serving).map(ParkedRow::parkedKey).anyMatch(key -> events(key).entrySet().stream()
+                .anyMatch(event -> !event.getValue().replayed()
+                        && (generation == null
+                                || !events(new ParkedKey(generation.no(), key.entity())).containsKey(event.getKey()))));
+    }
+
     List<Request> requests(
             Layout.Attachment attachment, int partition, int limit, LongFunction<Optional<EntityRef>> names) {
         return rows(attachment)

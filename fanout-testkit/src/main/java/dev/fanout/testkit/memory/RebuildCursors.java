@@ -56,7 +56,12 @@ record RebuildCursors(MemoryDatabase database) {
                 rebuild,
                 database.layout.hasMissed(generation.no()),
                 database.rebuilds.hasDiscarded(rebuild),
-                lacksAny(generation, database.parked.entities(generation, false)));
+                lacksAny(generation, database.parked.entities(generation, false)),
+                !rebuild.effects()
+                        && database.layout.layout().attachment(rebuild.child())
+                                .filter(database.timers::mayBeUsedBy)
+                                .filter(serving -> database.parked.hasFirstDeliveries(serving, generation))
+                                .isPresent());
     }
 
     /** Marks a new generation that is about to discard an event that the serving one has applied. */

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.ChildSpec;
 import dev.fanout.Status;
+import dev.fanout.spi.Layout;
 import dev.fanout.spi.internal.TimerProblems;
 import dev.fanout.spi.internal.Timers;
 import dev.fanout.spi.internal.Timers.Timer;
@@ -21,6 +23,7 @@ final class TimerTable {
 
     private final Map<Timers.Key, TimerRow> rows = new LinkedHashMap<>();
     private final UndoLog undoLog;
+    private boolean used;
 
     /** A timer with the time of its next attempt, and its entity's version at scheduling. */
     record TimerRow(
@@ -32,6 +35,16 @@ final class TimerTable {
 
     TimerTable(UndoLog undoLog) {
         this.undoLog = undoLog;
+    }
+
+    /** Records that a transaction has scheduled a timer. A rollback does not undo this. */
+    void markUsed() {
+        used = true;
+    }
+
+    /** Returns whether a child's handlers may schedule or cancel timers. */
+    boolean mayBeUsedBy(Layout.Attachment child) {
+        return used && !child.kind().equals(ChildSpec.Kind.SELF_GATED.name());
     }
 
     Optional<TimerRow> find(Timers.Key key) {

@@ -178,6 +178,17 @@ final class PostgresTimers implements Timers<Connection> {
     }
 
     @Override
+    public boolean hasParkedCalls(String child) {
+        return storeContext.connectionRunner().autocommit("reading the parked events of " + child, connection -> {
+            String sql = storeContext.statements().get("rebuild/has-parked-timer-calls");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement).add(child);
+                return MultiResults.of(statement).any();
+            }
+        });
+    }
+
+    @Override
     public void postpone(List<Retry> retries) {
         storeContext.connectionRunner().transaction("postponing timers", connection -> {
             String sql = storeContext.statements().chain("jdbc/begin-engine", "append/postpone-timers");

@@ -353,7 +353,7 @@ final class RebuildTransitions {
             try (ResultSet row = statement.executeQuery()) {
                 return row.next()
                         ? RebuildProblems.switchBlocker(
-                                rebuild, row.getBoolean(1), row.getBoolean(2), row.getBoolean(3))
+                                rebuild, row.getBoolean(1), row.getBoolean(2), row.getBoolean(3), row.getBoolean(4))
                         : Optional.empty();
             }
         }

@@ -1,7 +1,8 @@
--- Reads whether a new generation lacks events that the serving one has applied.
+-- Reads whether a new generation lacks events that the serving one has applied, or would drop its parked timer calls.
 -- Parameters: 1 rebuild
--- Reads: rebuild, attachment; parked_entity of the new generation, with two probes of gate_pkey each · Locks: nothing
--- Returns whether it has missed records, discarded such an event, or parked one; no row if the switch is forced.
+-- Reads: rebuild, attachment; parked_entity of the new generation, with two probes of gate_pkey each; parked_event of both
+-- Locks: nothing
+-- Returns whether it has missed records, discarded such an event, parked one, or replayed such calls; no row if the switch is forced.
 select n.missed, r.discarded,
        exists (select from ${schema}.parked_entity b
                 where b.attachment = n.no
@@ -9,7 +10,12 @@ select n.missed, r.discarded,
                                  order by g.version desc limit 1), 0)
                       > coalesce((select g.version from ${schema}.gate g where g.attachment = r.attachment and g.entity_no = b.entity_no
                                    order by g.version desc limit 1), 0)
-               offset 0)
+               offset 0),
+       not r.effects and exists (
+${include:parked-timer-calls}
+          and not exists (select from ${schema}.parked_event o
+                           where o.attachment = n.no and o.entity_no = p.entity_no and o.version = p.version offset 0)
+       offset 0)
   from ${schema}.rebuild r
   join ${schema}.attachment a on a.child = r.child
   join ${schema}.attachment n on n.no = r.attachment

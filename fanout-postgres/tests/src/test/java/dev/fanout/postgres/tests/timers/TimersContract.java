@@ -14,8 +14,11 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
+import dev.fanout.Generations;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
+import dev.fanout.Rebuilds;
+import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.Upcaster;
@@ -27,6 +30,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
@@ -296,6 +301,82 @@ abstract class TimersContract<T> {
         assertThat(received).filteredOn(Event::replayed).hasSize(2);
         assertThat(cancel(fanout, "expire")).isFalse();
         assertThat(cancel(fanout, "remind")).isTrue();
+    }
+
+    @Test
+    void a_rebuild_in_place_is_refused_until_parked_events_have_set_their_timers() throws Exception {
+        Fanout<T> fanout = withParkedDeadline();
+
+        assertThatThrownBy(() -> fanout.rebuilds().start("deadlines"))
+                .isInstanceOf(StartRefusedException.class)
+                .hasMessageContainingAll("parked events", "timers", "requeue", "INCOMPLETE");
+        requeueDeadline(fanout);
+        fanout.rebuilds().start("deadlines");
+
+        assertRebuiltWithTimer(fanout);
+    }
+
+    @Test
+    void a_switch_waits_until_parked_events_have_set_their_timers() throws Exception {
+        Fanout<T> fanout = withParkedDeadline();
+
+        fanout.rebuilds().start("deadlines", Rebuilds.Option.BESIDE);
+        await().untilAsserted(() -> assertThat(fanout.status().problems())
+                .anyMatch(problem -> problem.kind().equals("switch_blocked")
+                        && problem.toString().contains("neither schedules nor cancels timers")));
+        requeueDeadline(fanout);
+
+        assertRebuiltWithTimer(fanout);
+    }
+
+    @Test
+    void the_option_incomplete_rebuilds_despite_parked_events() throws Exception {
+        Fanout<T> fanout = withParkedDeadline();
+
+        fanout.rebuilds().start("deadlines", Rebuilds.Option.INCOMPLETE);
+
+        assertThat(fanout.rebuilds().await("deadlines", Engines.PATIENCE, progress -> {})).isPresent();
+        assertThat(fanout.children().parked("deadlines")).isEmpty();
+        assertThat(cancel(fanout, "expire")).isFalse();
+    }
+
+    /** Starts a child whose first delivery schedules a timer and then parks, which rolls the timer back. */
+    private Fanout<T> withParkedDeadline() throws Exception {
+        AtomicReference<Fanout<T>> self = new AtomicReference<>();
+        AtomicBoolean failing = new AtomicBoolean(true);
+        class Deadlines implements TransactionalProjection<T>, Generations<TransactionalProjection<T>> {
+            @Override
+            public Outcome apply(Event event, T tx) {
+                self.get().schedule(tx, "expire", Instant.now().plus(ofHours(1)), event(ORDER, "expired"));
+                return failing.get() ? Outcome.park("not ready") : Outcome.applied();
+            }
+
+            @Override
+            public void reset(T tx) {}
+
+            @Override
+            public TransactionalProjection<T> open(int generation) {
+                return this;
+            }
+        }
+        Fanout<T> fanout = built(bare().stream("orders", s -> s.entities("order"))
+                .child("deadlines", c -> c.of("orders").transactional(new Deadlines())));
+        self.set(fanout);
+        fanout.start();
+        append(fanout, event(ORDER, "placed"));
+        await().until(() -> !fanout.children().parked("deadlines").isEmpty());
+        failing.set(false);
+        return fanout;
+    }
+
+    private void requeueDeadline(Fanout<T> fanout) {
+        fanout.children().requeue("deadlines");
+        await().until(() -> fanout.children().parked("deadlines").isEmpty());
+    }
+
+    private void assertRebuiltWithTimer(Fanout<T> fanout) throws Exception {
+        assertThat(fanout.rebuilds().await("deadlines", Engines.PATIENCE, progress -> {})).isPresent();
+        assertThat(cancel(fanout, "expire")).isTrue();
     }
 
     @Test
