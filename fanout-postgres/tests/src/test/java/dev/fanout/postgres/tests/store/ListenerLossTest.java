@@ -7,8 +7,10 @@ import static org.awaitility.Awaitility.await;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TcpProxy;
 import dev.fanout.testkit.TestDatabase;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
@@ -101,13 +103,22 @@ class ListenerLossTest {
 
     @Test
     void without_a_connection_beside_the_pool_nothing_is_held(TestDatabase database) {
-        try (Parts parts = Parts.open(database.dataSource(), null)) {
+        // Hides the type: fanout opens direct connections from a PGSimpleDataSource or a HikariCP pool.
+        try (Parts parts = Parts.open(opaque(database.dataSource()), null)) {
+            assertThat(parts.storeContext.direct().available()).isFalse();
             parts.wakes.listen(new Heard());
             assertThat(parts.wakes.hold(0)).isFalse();
             assertThat(parts.wakes.letGo(0)).isEmpty();
             assertThat(parts.leases.beat(parts.leases.join("n", Duration.ofSeconds(10), java.util.Set.of())))
                     .isTrue();
         }
+    }
+
+    private static DataSource opaque(DataSource source) {
+        return (DataSource) Proxy.newProxyInstance(
+                DataSource.class.getClassLoader(),
+                new Class<?>[] {DataSource.class},
+                (proxy, method, arguments) -> method.invoke(source, arguments));
     }
 
     private static PGSimpleDataSource through(TcpProxy proxy, TestDatabase database) {
