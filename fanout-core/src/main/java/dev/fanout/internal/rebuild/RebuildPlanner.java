@@ -81,7 +81,9 @@ public record RebuildPlanner<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
         if (form == Form.IN_PLACE
                 && !effects
                 && !how.contains(Option.INCOMPLETE)
-                && Timers.of(store).filter(timers -> timers.hasParkedCalls(child)).isPresent()) {
+                && Timers.of(store)
+                        .filter(timers -> timers.hasParkedCalls(child))
+                        .isPresent()) {
             throw refused(
                     spec,
                     "it has parked events, and a rebuild neither schedules nor cancels their timers: requeue or discard"

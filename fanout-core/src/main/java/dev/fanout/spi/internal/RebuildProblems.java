@@ -61,8 +61,9 @@ public final class RebuildProblems {
             return Optional.of(start + " has parked events that the serving generation has applied");
         }
         return timers
-                ? Optional.of(start + " has replayed events that " + rebuild.child() + " has parked, and a replay neither"
-                        + " schedules nor cancels timers: requeue or discard them, or force the switch if they set none")
+                ? Optional.of(
+                        start + " has replayed events that " + rebuild.child() + " has parked, and a replay neither"
+                                + " schedules nor cancels timers: requeue or discard them, or force the switch if they set none")
                 : Optional.empty();
     }
 }

@@ -42,7 +42,9 @@ final class RebuildCommand implements Action {
                     + " emptied, and applies every event a second time.")
     boolean sideEffects;
 
-    @Option(names = "--incomplete", description = "Rebuild although part of the history was pruned, or parked events may set timers.")
+    @Option(
+            names = "--incomplete",
+            description = "Rebuild although part of the history was pruned, or parked events may set timers.")
     boolean incomplete;
 
     @Option(names = "--follow", description = "Follow the latest rebuild instead of starting one.")

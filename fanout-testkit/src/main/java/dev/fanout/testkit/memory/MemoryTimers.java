@@ -106,7 +106,9 @@ final class MemoryTimers implements Timers<MemoryTransaction> {
 
     @Override
     public boolean hasParkedCalls(String child) {
-        return nodeConnection.read(() -> database.layout.layout().attachment(child)
+        return nodeConnection.read(() -> database.layout
+                .layout()
+                .attachment(child)
                 .filter(database.timers::mayBeUsedBy)
                 .filter(serving -> database.parked.hasFirstDeliveries(serving, null))
                 .isPresent());

@@ -203,10 +203,13 @@ final class ParkedTable {
 
     /** Returns whether a child has parked first deliveries, other than those that the given generation has parked too. */
     boolean hasFirstDeliveries(Layout.Attachment serving, Layout.@Nullable Attachment generation) {
-        return rows(serving).map(ParkedRow::parkedKey).anyMatch(key -> events(key).entrySet().stream()
-                .anyMatch(event -> !event.getValue().replayed()
-                        && (generation == null
-                                || !events(new ParkedKey(generation.no(), key.entity())).containsKey(event.getKey()))));
+        return rows(serving)
+                .map(ParkedRow::parkedKey)
+                .anyMatch(key -> events(key).entrySet().stream()
+                        .anyMatch(event -> !event.getValue().replayed()
+                                && (generation == null
+                                        || !events(new ParkedKey(generation.no(), key.entity()))
+                                                .containsKey(event.getKey()))));
     }
 
     List<Request> requests(

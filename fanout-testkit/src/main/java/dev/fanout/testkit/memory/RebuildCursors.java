@@ -58,7 +58,9 @@ record RebuildCursors(MemoryDatabase database) {
                 database.rebuilds.hasDiscarded(rebuild),
                 lacksAny(generation, database.parked.entities(generation, false)),
                 !rebuild.effects()
-                        && database.layout.layout().attachment(rebuild.child())
+                        && database.layout
+                                .layout()
+                                .attachment(rebuild.child())
                                 .filter(database.timers::mayBeUsedBy)
                                 .filter(serving -> database.parked.hasFirstDeliveries(serving, generation))
                                 .isPresent());

@@ -111,7 +111,7 @@ class ShopTest {
                 .containsExactly(new Reminder(unpaid, "alan"));
         assertThat(http.getForObject("/customers/alan", Summary.class).unpaid()).isEqualByComparingTo("4");
 
-        fanout.advanceTime(Duration.ofHours(48));
+        fanout.advanceTime(Duration.ofDays(2));
 
         assertThat(http.getForObject("/customers/alan", Summary.class).unpaid()).isZero();
         assertThat(pay(unpaid)).isEqualTo(HttpStatus.CONFLICT);

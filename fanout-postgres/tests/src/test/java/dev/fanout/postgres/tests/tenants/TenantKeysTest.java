@@ -59,9 +59,10 @@ class TenantKeysTest {
                 .toList();
         assertThat(tablesWith("tenant"))
                 .contains("entity", "tenant_log")
-                // name a group, or an entity by tenant, type and id: there is no second row to join
+                // name a group, an entity or a queue instance by tenant and name: there is no second row to join
                 .filteredOn(table -> !table.startsWith("rollup_")
-                        && !List.of("document_id", "audit_finding").contains(table))
+                        && !List.of("document_id", "audit_finding", "timer", "rate_limit", "rate_schedule")
+                                .contains(table))
                 .allSatisfy(table -> assertThat(tied)
                         .as(
                                 "tables in a foreign key (.., tenant); %s is in none, so a row of it can join two tenants",

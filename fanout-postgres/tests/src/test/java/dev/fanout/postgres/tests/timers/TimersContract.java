@@ -335,7 +335,8 @@ abstract class TimersContract<T> {
 
         fanout.rebuilds().start("deadlines", Rebuilds.Option.INCOMPLETE);
 
-        assertThat(fanout.rebuilds().await("deadlines", Engines.PATIENCE, progress -> {})).isPresent();
+        assertThat(fanout.rebuilds().await("deadlines", Engines.PATIENCE, progress -> {}))
+                .isPresent();
         assertThat(fanout.children().parked("deadlines")).isEmpty();
         assertThat(cancel(fanout, "expire")).isFalse();
     }
@@ -375,7 +376,8 @@ abstract class TimersContract<T> {
     }
 
     private void assertRebuiltWithTimer(Fanout<T> fanout) throws Exception {
-        assertThat(fanout.rebuilds().await("deadlines", Engines.PATIENCE, progress -> {})).isPresent();
+        assertThat(fanout.rebuilds().await("deadlines", Engines.PATIENCE, progress -> {}))
+                .isPresent();
         assertThat(cancel(fanout, "expire")).isTrue();
     }
 
