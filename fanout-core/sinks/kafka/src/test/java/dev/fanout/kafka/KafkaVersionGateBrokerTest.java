@@ -30,8 +30,8 @@ class KafkaVersionGateBrokerTest {
 
     @Test
     void a_new_instance_restores_the_gates_from_the_changelog(@TempDir Path directory) {
-        String input = broker.createTopic("order-events", 1);
-        broker.createTopic("order-events-gated", 1);
+        String input = broker.createTopic("placed-orders", 1);
+        broker.createTopic("placed-orders-gated", 1);
         Event tombstone = Events.tombstone(EntityRef.of("asset", "a"), 2);
 
         send(broker, input, 0, event("a", 1), event("a", 1), tombstone);
@@ -45,9 +45,9 @@ class KafkaVersionGateBrokerTest {
     private void runUntil(Event last, Path state) {
         // snippet: kafka-version-gate
         StreamsBuilder streams = new StreamsBuilder();
-        streams.stream("order-events", Consumed.with(Serdes.ByteArray(), Serdes.ByteArray()))
+        streams.stream("placed-orders", Consumed.with(Serdes.ByteArray(), Serdes.ByteArray()))
                 .processValues(KafkaVersionGate.records(Stores.persistentKeyValueStore("gate")))
-                .to("order-events-gated", Produced.valueSerde(Serdes.ByteArray()));
+                .to("placed-orders-gated", Produced.valueSerde(Serdes.ByteArray()));
         // end
         Properties config = new Properties();
         config.putAll(broker.clientSettings());
@@ -65,7 +65,7 @@ class KafkaVersionGateBrokerTest {
     }
 
     private List<Event> output() {
-        return broker.read("order-events-gated").stream()
+        return broker.read("placed-orders-gated").stream()
                 .map(KafkaRecords::decode)
                 .toList();
     }
