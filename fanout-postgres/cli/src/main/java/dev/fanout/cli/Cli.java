@@ -2,6 +2,7 @@
 package dev.fanout.cli;
 
 import dev.fanout.FanoutException;
+import dev.fanout.Rate;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.UnknownChildException;
 import java.io.PrintWriter;
@@ -54,9 +55,18 @@ final class Cli {
     private static CommandLine parser(RootCommand options) {
         return new CommandLine(options)
                 .registerConverter(Duration.class, Durations::parse)
+                .registerConverter(Rate.class, Cli::parseRate)
                 // An id may start with '@' or '-'.
                 .setExpandAtFiles(false)
                 .setPosixClusteredShortOptionsAllowed(false);
+    }
+
+    private static Rate parseRate(String text) {
+        try {
+            return Rate.parse(text);
+        } catch (IllegalArgumentException invalid) {
+            throw new CommandLine.TypeConversionException(invalid.getMessage());
+        }
     }
 
     private Exit execute(ParseResult parsed, Session session) {

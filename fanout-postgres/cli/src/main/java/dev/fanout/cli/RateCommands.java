@@ -82,17 +82,16 @@ final class RateCommands {
         Selection selection = new Selection();
 
         @Parameters(index = "1", paramLabel = "RATE", description = "A rate such as 50/s, 100/min or 1000/h.")
-        String rate = "";
+        Rate rate = Rate.parse("1/s");
 
         @Override
         public Exit run(Session session) {
             Target target = selection.target();
-            Rate wanted = Rate.parse(rate);
             RateLimits limits = session.fanout().rateLimits();
             boolean changed = find(limits, target)
-                    .filter(limit -> limit.overridden() && limit.rate().equals(wanted))
+                    .filter(limit -> limit.overridden() && limit.rate().equals(rate))
                     .isEmpty();
-            limits.set(target, wanted);
+            limits.set(target, rate);
             return report(session, target, changed);
         }
     }

@@ -66,7 +66,9 @@ class RateCommandsTest {
                             "{\"child\":\"hooks\",\"scope\":\"instance\",\"tenant\":\"acme\",\"instance\":\"billing\","
                                     + "\"rate\":\"2/min\",\"declared\":null,\"overridden\":true,\"throttled\":false}");
 
-            assertThat(Run.of(environment, "rate", "set", "partner", "fast").err())
+            assertThat(Run.of(environment, "rate", "set", "partner", "fast")
+                            .exits(64)
+                            .err())
                     .contains("not a rate such as");
             assertThat(Run.of(environment, "rate", "set", "hooks", "1/s").err()).contains("is a queue");
             Run.of(environment, "rate", "reset", "hooks", "--rebuild", "--each-instance")
