@@ -84,7 +84,8 @@ public final class RecordingEventAppender implements EventAppender {
     private static void requireWritable() {
         if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
             throw new InvalidDataAccessApiUsageException(
-                    "cannot append: the transaction is read-only. Remove readOnly from the outermost @Transactional");
+                    "cannot append or change a timer: the transaction is read-only."
+                            + " Remove readOnly from the outermost @Transactional");
         }
     }
 

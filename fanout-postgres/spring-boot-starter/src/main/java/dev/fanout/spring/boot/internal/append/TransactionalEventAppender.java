@@ -100,8 +100,9 @@ public final class TransactionalEventAppender implements EventAppender {
                     + " a @TransactionalEventListener, begin a new transaction with REQUIRES_NEW");
         }
         if (transaction.isReadOnly()) {
-            throw new InvalidDataAccessApiUsageException("cannot append: the transaction is read-only. Remove readOnly"
-                    + " from the outermost @Transactional, or append in a new transaction with REQUIRES_NEW");
+            throw new InvalidDataAccessApiUsageException(
+                    "cannot append or change a timer: the transaction is read-only."
+                            + " Remove readOnly from the outermost @Transactional, or use a new transaction with REQUIRES_NEW");
         }
         return transaction;
     }

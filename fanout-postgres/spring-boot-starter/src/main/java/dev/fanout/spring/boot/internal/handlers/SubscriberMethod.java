@@ -57,7 +57,7 @@ final class SubscriberMethod implements Subscriber {
                     method,
                     "onGap must name exactly one method of the bean, but " + gapMethods.size() + " are called '"
                             + annotation.onGap()
-                            + "'; add one that discards what the bean has derived from the stream");
+                            + "'; correct the name, or add a method that discards what the bean has derived from the stream");
         }
         this.gapHandler =
                 HandlerMethod.onGap(bean, bean.type(), gapMethods.get(0)).invocableOn(bean, instance);
