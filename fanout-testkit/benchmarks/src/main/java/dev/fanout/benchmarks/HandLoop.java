@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
 
 /**
- * The loop that most teams write first: LISTEN; until there is nothing left, SELECT a thousand by id, handle them, DELETE
- * them; wait for the next notification. It keeps no cursor, gates nothing and has no successor.
+ * The loop that most teams write first: LISTEN; SELECT up to a thousand rows by id, handle them, DELETE them; unless
+ * the batch was full, wait for the next notification. It keeps no cursor, gates nothing and has no successor.
  */
 final class HandLoop implements Delivery, Runnable {
 
@@ -53,12 +53,12 @@ final class HandLoop implements Delivery, Runnable {
     @Override
     public void run() {
         try {
-            PGConnection notifications = connection.unwrap(PGConnection.class);
+            PGConnection listener = connection.unwrap(PGConnection.class);
+            boolean pending = true;
             while (!stopping) {
-                while (!stopping && drainBatch() > 0) {
-                    // again at once: there may be more
-                }
-                notifications.getNotifications(PATIENCE_MILLIS);
+                // A commit that the SELECT did not see leaves a notification, so a partial batch needs no second query.
+                boolean full = pending && drainBatch() == BATCH;
+                pending = full || listener.getNotifications(PATIENCE_MILLIS).length > 0;
             }
         } catch (SQLException e) {
             failure.set(e);

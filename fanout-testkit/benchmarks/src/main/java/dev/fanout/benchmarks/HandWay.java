@@ -8,13 +8,9 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 
-/**
- * What one writes by hand, as well as one can: prepared statements, an index for each access and none besides, update
- * before insert, room on the entity's page for the next version.
- */
+/** A minimal hand-written outbox: prepared statements, an event table and an outbox table with one index each. */
 final class HandWay implements Way {
 
-    /** The channel that appends notify. */
     private static final String TABLES = Sql.named("hand-create-tables");
 
     /** Entities change in turn; each transaction takes a thousand rows, so that no row changes twice in one. */

@@ -5,14 +5,14 @@ import dev.fanout.testkit.TestDatabase;
 
 /** The ways that are compared. */
 enum Ways implements Contender {
-    /** The three rows by plain JDBC: nothing is notified, nothing is delivered. */
+    /** The three statements by plain JDBC: nothing is notified, nothing is delivered. */
     ROWS_BY_HAND("rows") {
         @Override
         public Way on(Address address) {
             return new HandWay(address, false);
         }
     },
-    /** The three rows and a NOTIFY; LISTEN, SELECT, handle, DELETE. */
+    /** The three statements, the last with a NOTIFY; LISTEN, SELECT, handle, DELETE. */
     LOOP_BY_HAND("loop") {
         @Override
         public Way on(Address address) {

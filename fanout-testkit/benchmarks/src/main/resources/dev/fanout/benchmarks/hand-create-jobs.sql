@@ -2,4 +2,5 @@
 create table if not exists hand.job (
     id bigint generated always as identity primary key,
     instance bigint not null,
-    event_seq bigint not null)
+    version bigint not null,
+    entity text not null)

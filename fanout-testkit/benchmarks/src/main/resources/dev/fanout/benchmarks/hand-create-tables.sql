@@ -1,22 +1,13 @@
--- The tables of the hand-written outbox.
+-- The tables of the hand-written outbox. The entity and its version are in the application's own table.
 create schema if not exists hand;
-create table if not exists hand.entity (
-    no bigint generated always as identity primary key,
-    version bigint not null,
-    tenant text not null, type text not null, id text not null,
-    unique (tenant, type, id)) with (fillfactor = 80);
 create table if not exists hand.event (
-    seq bigint generated always as identity primary key,
-    entity_no bigint not null,
     version bigint not null,
-    occurred_at timestamptz not null default clock_timestamp(),
-    id uuid not null,
+    occurred_at timestamptz not null default now(),
+    entity text not null,
     type text not null,
     payload jsonb not null,
-    headers jsonb,
-    unique (entity_no, version));
+    primary key (entity, version));
 create table if not exists hand.outbox (
     id bigint generated always as identity primary key,
-    event_seq bigint not null,
-    stream integer not null,
-    partition integer not null);
+    version bigint not null,
+    entity text not null);

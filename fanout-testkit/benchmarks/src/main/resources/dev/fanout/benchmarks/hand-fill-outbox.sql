@@ -1,12 +1,11 @@
--- Appends one event to each of so many entities, of the types that Way names.
+-- Appends one event to each of so many entities, of the type that Way names.
 -- Parameters: 1 entities · 2 payload
 with changed as (
-    insert into hand.entity as e (version, tenant, type, id)
-    select 1, 'default', 'thing', 'e' || n from generate_series(0, ? - 1) n
-    on conflict (tenant, type, id) do update set version = e.version + 1
-    returning no, version),
+    update thing set changes = changes + 1
+     where id in (select 'e' || n from generate_series(0, ? - 1) n)
+    returning id, changes),
 written as (
-    insert into hand.event (entity_no, version, id, type, payload)
-    select no, version, gen_random_uuid(), 'thing.changed', ?::jsonb from changed
-    returning seq)
-insert into hand.outbox (event_seq, stream, partition) select seq, 1, 0 from written
+    insert into hand.event (entity, version, type, payload)
+    select id, changes, 'thing.changed', ?::jsonb from changed
+    returning entity, version)
+insert into hand.outbox (entity, version) select entity, version from written

@@ -1,3 +1,3 @@
 -- Puts an event into the outbox.
--- Parameters: 1 event
-insert into hand.outbox (event_seq, stream, partition) values (?, 1, 0)
+-- Parameters: 1 entity · 2 version
+insert into hand.outbox (entity, version) values (?, ?)

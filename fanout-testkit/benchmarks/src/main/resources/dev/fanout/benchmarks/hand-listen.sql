@@ -1,2 +1,2 @@
--- Listens for hand-notify.sql.
+-- Listens for hand-insert-outbox-and-notify.sql.
 listen hand

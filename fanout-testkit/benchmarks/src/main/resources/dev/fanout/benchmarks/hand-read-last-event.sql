@@ -1,2 +1,2 @@
--- Reads the number of the newest event.
-select coalesce(max(seq), 0) from hand.event
+-- Reads the outbox id of the newest event.
+select coalesce(max(id), 0) from hand.outbox

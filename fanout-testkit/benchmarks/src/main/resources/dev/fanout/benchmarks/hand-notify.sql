@@ -1,2 +1,0 @@
--- Wakes the hand-written loop.
-select pg_notify('hand', '')
