@@ -23,7 +23,7 @@ import dev.fanout.internal.lag.LagMonitor;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.internal.rebuild.RebuildWorkerFactory;
-import dev.fanout.internal.relay.RelayWorker;
+import dev.fanout.internal.relay.RelaySignals;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.SanitizingLogger;
@@ -302,7 +302,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
 
     @Override
     public void appended(int lane) {
-        appended(lane, RelayWorker.UNKNOWN_TRANSACTION);
+        appended(lane, RelaySignals.UNKNOWN_TRANSACTION);
     }
 
     @Override

@@ -5,6 +5,7 @@ import dev.fanout.FanoutListener;
 import dev.fanout.FanoutListener.WakeSource;
 import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.log.LogCache;
+import dev.fanout.internal.relay.RelaySignals;
 import dev.fanout.internal.relay.RelayWorker;
 import dev.fanout.internal.runtime.ExceptionSafeCompositeListener;
 import dev.fanout.internal.runtime.WorkerRunner;
@@ -25,13 +26,13 @@ final class LocalRelays {
     private record Relay(int lane, RelayWorker worker, WorkerRunner workerRunner) {
 
         void notified(WakeSource source, long transaction) {
-            if (worker.notified(source, transaction)) {
+            if (worker.signals().notified(source, transaction)) {
                 workerRunner.signal();
             }
         }
 
         void hinted(boolean listening) {
-            worker.expectCommit(listening).ifPresent(workerRunner::signalAfter);
+            worker.signals().expectCommit(listening).ifPresent(workerRunner::signalAfter);
         }
     }
 
@@ -88,7 +89,7 @@ final class LocalRelays {
 
     /** Wakes all relays after a commit in an unknown lane. */
     void notified(WakeSource source) {
-        relays.values().forEach(relay -> relay.notified(source, RelayWorker.UNKNOWN_TRANSACTION));
+        relays.values().forEach(relay -> relay.notified(source, RelaySignals.UNKNOWN_TRANSACTION));
     }
 
     /** Wakes the relay of a lane after the notification of a commit. */

@@ -3,6 +3,7 @@ package dev.fanout.internal.relay;
 
 import dev.fanout.Settings;
 import dev.fanout.WakeMode;
+import dev.fanout.internal.relay.RelaySignals.Mode;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.spi.Outbox.Publication;
 import dev.fanout.spi.Wakes;
@@ -96,14 +97,12 @@ final class PollScheduler {
         return pollState;
     }
 
-    /** Returns whether the relay is busy. It then polls soon without a notification, and collects a larger batch. */
-    boolean isBusy(long now) {
-        return pollState == PollState.AWAKE && isRecent(lastBusy, now) && load.share(now) >= BUSY_SHARE;
-    }
-
-    /** Returns whether an append that starts now notifies the relay. */
-    boolean appendsNotify() {
-        return pollState != PollState.AWAKE && settings.wakeMode() != WakeMode.NEVER;
+    /** Returns how the relay learns of an append that starts now. A busy relay collects a larger batch. */
+    Mode mode(long now) {
+        if (pollState != PollState.AWAKE) {
+            return settings.wakeMode() == WakeMode.NEVER ? Mode.POLLING : Mode.NOTIFIED;
+        }
+        return isRecent(lastBusy, now) && load.share(now) >= BUSY_SHARE ? Mode.BUSY : Mode.POLLING;
     }
 
     /** Records that the backstop found rows. Their appender may never notify, so the relay polls while rows arrive. */

@@ -3,9 +3,9 @@ package dev.fanout.internal.relay;
 
 import dev.fanout.FanoutException;
 import dev.fanout.FanoutListener;
-import dev.fanout.FanoutListener.WakeSource;
 import dev.fanout.Settings;
 import dev.fanout.internal.log.LogCache;
+import dev.fanout.internal.relay.PollPlanner.Poll;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
@@ -27,9 +27,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * entity's events reach the log in version order.
  *
  * <p>The in-memory state only saves work and can be reloaded: the frontier ({@link FrontierTracker}), the tail of each
- * partition, and the polling state ({@link PollScheduler}). The relay commits asynchronously, so a server crash may
+ * partition, and the polling state ({@link PollPlanner}). The relay commits asynchronously, so a server crash may
  * lose publications that this state reflects. The store therefore compares the cached tails with the log on every
  * publication. It rejects a mismatch, and the relay reloads its state.
  *
@@ -50,24 +47,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RelayWorker implements Worker {
 
-    /** Stands for the transaction of a signal that names none. Such a signal always causes a poll. */
-    public static final long UNKNOWN_TRANSACTION = Long.MAX_VALUE;
-
-    private static final long NO_SIGNAL = Long.MIN_VALUE;
-
     private static final SanitizingLogger LOG = SanitizingLogger.of(RelayWorker.class);
 
     /** The idle time after which the frontier is stored in a transaction of its own. */
     private static final Duration QUIET = Duration.ofMillis(100);
-
-    /**
-     * The pause between full outbox scans, as a multiple of the last scan's duration. The incremental polls in between
-     * see all new rows.
-     */
-    private static final int FULL_SCAN_PAUSE_FACTOR = 20;
-
-    /** How long after a commit's local signal its notification may still arrive. */
-    private static final Duration NOTIFICATION_DELAY = Duration.ofMillis(5);
 
     private final Lease lease;
     private final int lane;
@@ -79,45 +62,28 @@ public final class RelayWorker implements Worker {
     private final FanoutListener listener;
     private final LeaseGuard leaseGuard;
     private final BooleanSupplier otherNodesAlive;
-
-    /** The highest transaction id signalled since the last step began. */
-    private final AtomicLong signalled = new AtomicLong(NO_SIGNAL);
-
-    private volatile WakeSource lastSource = WakeSource.POLL;
-    private final AtomicLong commitExpectedUntil;
-    private final AtomicBoolean commitPollScheduled = new AtomicBoolean();
-    private volatile boolean busy;
-    private volatile boolean appendsNotify;
+    private final RelaySignals signals;
 
     private @Nullable CachedState cachedState;
-    private boolean skipReadBack;
+
+    /**
+     * Whether the last poll failed. It may have published rows, or the database may have lost earlier publications. The
+     * cause may have been an event that is unreadable, or too large for the network timeout.
+     */
+    private boolean lastPollFailed;
 
     /** The state that can be reloaded from the store. */
     private static final class CachedState {
         private final FrontierTracker frontier;
-        private final PollScheduler pollScheduler;
+        private final PollPlanner planner;
         private final Map<StreamPartition, Long> tails = new HashMap<>();
-        private long lastPoll;
-        /** The earliest time of the next full outbox scan. */
-        private long nextFullScan;
 
-        /** The time of the next poll, unless a signal arrives. */
-        private long nextPoll;
-        /** Whether the last poll followed a local signal. */
-        private boolean local;
-        /** The rows of all transactions below this id are published. */
-        private long publishedBelow;
+        /** The time of the last publication, or null if the frontier has been stored since. */
+        private @Nullable Long frontierChangedAt;
 
-        private boolean more;
-        private boolean frontierDirty;
-        private long lastRows;
-
-        CachedState(FrontierTracker frontier, PollScheduler pollScheduler, long lastPoll) {
+        CachedState(FrontierTracker frontier, PollPlanner planner) {
             this.frontier = frontier;
-            this.pollScheduler = pollScheduler;
-            this.lastPoll = lastPoll;
-            this.nextFullScan = lastPoll;
-            this.nextPoll = lastPoll;
+            this.planner = planner;
         }
     }
 
@@ -147,7 +113,7 @@ public final class RelayWorker implements Worker {
         this.listener = listener;
         this.leaseGuard = leaseGuard;
         this.otherNodesAlive = otherNodesAlive;
-        this.commitExpectedUntil = new AtomicLong(platform.nanoTime());
+        this.signals = new RelaySignals(platform);
     }
 
     @Override
@@ -155,39 +121,13 @@ public final class RelayWorker implements Worker {
         return lease.resource();
     }
 
-    /**
-     * Signals that rows are committed.
-     *
-     * @param transaction the id of the committed transaction, or {@link #UNKNOWN_TRANSACTION}
-     * @return whether to run a step now; false for a busy relay, which polls soon anyway
-     */
-    public boolean notified(WakeSource source, long transaction) {
-        if (source == WakeSource.LOCAL) {
-            commitExpectedUntil.set(platform.nanoTime());
-        }
-        lastSource = source;
-        signalled.accumulateAndGet(transaction, Math::max);
-        return !busy;
-    }
-
-    /**
-     * Signals that this process is about to commit rows. Unless the commit will notify it, the relay polls up to three
-     * times in the next 6 ms. A local signal of the commit cancels those polls.
-     *
-     * @param listening whether this node receives notifications
-     * @return the delay until the next step; empty if none is needed or one is already scheduled
-     */
-    public Optional<Duration> expectCommit(boolean listening) {
-        if (busy || (listening && appendsNotify)) {
-            return Optional.empty();
-        }
-        commitExpectedUntil.set(platform.nanoTime() + PollScheduler.HINT_DURATION.toNanos());
-        return commitPollScheduled.getAndSet(true) ? Optional.empty() : Optional.of(PollScheduler.HINT_POLL);
+    public RelaySignals signals() {
+        return signals;
     }
 
     @Override
     public NextStep step() {
-        commitPollScheduled.set(false);
+        signals.onStep();
         if (!leaseGuard.holds(lease)) {
             return NextStep.idleFor(settings.reconcileInterval());
         }
@@ -205,10 +145,8 @@ public final class RelayWorker implements Worker {
         } catch (UnreadableException | OutOfMemoryError cause) {
             return withoutEvents(cause);
         } catch (RuntimeException failure) {
-            // The backoff after a failure is long, so let a notification or a reconnect end it.
-            busy = false;
-            // The response may have been too large for the network timeout.
-            skipReadBack = true;
+            signals.onFailure();
+            lastPollFailed = true;
             throw failure;
         }
     }
@@ -221,11 +159,11 @@ public final class RelayWorker implements Worker {
         cachedState = null;
         logCache.clear();
         logCache.onAllLogsAdvanced();
-        if (skipReadBack) {
-            busy = false;
+        if (lastPollFailed) {
+            signals.onFailure();
             throw new FanoutException("lane " + lane + " can't be published, even without reading events back", cause);
         }
-        skipReadBack = true;
+        lastPollFailed = true;
         LOG.warn("lane={} events can't be read back, publishing continues without reading them", lane, cause);
         return NextStep.NOW;
     }
@@ -235,76 +173,66 @@ public final class RelayWorker implements Worker {
             long now = platform.nanoTime();
             cachedState = new CachedState(
                     new FrontierTracker(outbox.frontier(lane)),
-                    new PollScheduler(settings, wakes, lane, now),
-                    now - settings.pollInterval().toNanos());
+                    new PollPlanner(signals, new PollScheduler(settings, wakes, lane, now), settings, now));
         }
         return cachedState;
     }
 
     private NextStep poll(CachedState state) {
         long begun = platform.nanoTime();
-        long transaction = signalled.getAndSet(NO_SIGNAL);
-        // A crash may reuse transaction ids. The listener then reconnects, and the poll that follows resets the bound.
-        WakeSource notifiedBy = transaction >= state.publishedBelow ? lastSource : null;
-        if (notifiedBy == null && !isCommitExpected() && begun - state.nextPoll < 0) {
-            return NextStep.idleFor(Duration.ofNanos(state.nextPoll - begun));
+        Poll poll = state.planner.plan(begun);
+        if (poll == null) {
+            return state.planner.idle(begun);
         }
-        state.nextPoll = begun;
-        WakeSource source = notifiedBy != null ? notifiedBy : inferWakeSource(state, begun);
-        // The notification of a commit that was signalled locally usually finds its rows published.
-        // Its transaction id does not prove that while an older transaction is running.
-        boolean duplicate = notifiedBy == WakeSource.NOTIFICATION
-                && state.local
-                && begun - state.lastPoll < NOTIFICATION_DELAY.toNanos();
-        // After a failure the database may have lost cached publications, and only a poll that moves rows detects that.
-        boolean expected = (notifiedBy != null && !duplicate) || state.more || skipReadBack;
-        boolean fullScan = source == WakeSource.BACKSTOP && begun - state.nextFullScan >= 0;
         long clearCount = logCache.clearCount();
-        Publication publication;
-        try {
-            publication = outbox.publish(request(state, fullScan, expected));
-        } finally {
-            if (fullScan) {
-                long now = platform.nanoTime();
-                state.nextFullScan = now + FULL_SCAN_PAUSE_FACTOR * (now - begun);
-            }
-        }
-        afterFailure();
-        state.lastPoll = begun;
-        int rows = publication.placed().size();
-        boolean full = rows >= settings.slabRecords();
-        state.publishedBelow = full ? 0 : publication.running();
-        state.local = source == WakeSource.LOCAL;
+        Publication publication = publish(state, poll);
+        List<Placed> placed = publication.placed();
+        boolean full = placed.size() >= settings.slabRecords();
         state.frontier.update(publication, full);
-        if (rows > 0) {
-            cachePublished(state, publication.placed(), clearCount);
-            listener.published(lane, rows, source);
-            state.frontierDirty = true;
-            state.lastRows = begun;
-        } else if (begun - state.lastRows >= QUIET.toNanos()) {
+        if (!placed.isEmpty()) {
+            cachePublished(state, placed, clearCount);
+            listener.published(lane, placed.size(), poll.source());
+            state.frontierChangedAt = begun;
+        } else if (state.frontierChangedAt != null && begun - state.frontierChangedAt >= QUIET.toNanos()) {
             storeFrontier(state);
         }
-        long now = platform.nanoTime();
-        PollScheduler scheduler = state.pollScheduler;
-        if (rows > 0 && source == WakeSource.BACKSTOP && appendsNotify) {
-            scheduler.missedNotification();
+        return state.planner.onPublished(poll, publication, full, platform.nanoTime());
+    }
+
+    /**
+     * Runs the poll. After a failure it reads no events back, and skips the check for rows, because only a publication
+     * compares the cached tails with the log.
+     */
+    private Publication publish(CachedState state, Poll poll) {
+        Publication publication;
+        try {
+            publication = outbox.publish(new Outbox.Request(
+                    lease,
+                    lane,
+                    state.frontier.frontier(),
+                    poll.fullScan(),
+                    poll.rowsLikely() || lastPollFailed,
+                    settings.slabRecords(),
+                    settings.slabBytes(),
+                    !lastPollFailed && logCache.isWanted(state.tails),
+                    state.tails,
+                    otherNodesAlive.getAsBoolean()));
+        } finally {
+            state.planner.onEnded(poll, platform.nanoTime());
         }
-        NextStep nextStep = rows == 0
-                ? scheduler.afterEmptyPoll(publication, now, isCommitExpected())
-                : scheduler.afterRows(rows, full, begun, now);
-        state.nextPoll = now + nextStep.nanos();
-        appendsNotify = scheduler.appendsNotify();
-        busy = scheduler.isBusy(now);
-        state.more = full || (busy && rows > 0);
-        // A signal that arrived while the relay was still busy has not requested a step.
-        return !busy && signalled.get() != NO_SIGNAL ? NextStep.NOW : nextStep;
+        if (lastPollFailed) {
+            lastPollFailed = false;
+            // The local cursors have not heard of the rows that the failed poll may have published.
+            logCache.onAllLogsAdvanced();
+        }
+        return publication;
     }
 
     /** Stores the frontier if it has changed. A publication stores only the frontier that preceded it. */
     private void storeFrontier(CachedState state) {
-        if (state.frontierDirty) {
+        if (state.frontierChangedAt != null) {
             outbox.keep(lease, lane, state.frontier.frontier(), state.tails);
-            state.frontierDirty = false;
+            state.frontierChangedAt = null;
         }
     }
 
@@ -320,38 +248,6 @@ public final class RelayWorker implements Worker {
             // The older stored frontier is still correct.
             LOG.debug("lane={} the frontier was not stored", lane, failure);
         }
-    }
-
-    /** Notifies the local cursors after a failure, because a poll whose response was lost may have published rows. */
-    private void afterFailure() {
-        if (skipReadBack) {
-            skipReadBack = false;
-            logCache.onAllLogsAdvanced();
-        }
-    }
-
-    private WakeSource inferWakeSource(CachedState state, long now) {
-        boolean pollIntervalElapsed =
-                now - state.lastPoll >= settings.pollInterval().toNanos();
-        return pollIntervalElapsed ? WakeSource.BACKSTOP : isCommitExpected() ? WakeSource.LOCAL : WakeSource.POLL;
-    }
-
-    private boolean isCommitExpected() {
-        return platform.nanoTime() - commitExpectedUntil.get() < 0;
-    }
-
-    private Outbox.Request request(CachedState state, boolean full, boolean expected) {
-        return new Outbox.Request(
-                lease,
-                lane,
-                state.frontier.frontier(),
-                full,
-                expected,
-                settings.slabRecords(),
-                settings.slabBytes(),
-                !skipReadBack && logCache.isWanted(state.tails),
-                state.tails,
-                otherNodesAlive.getAsBoolean());
     }
 
     private void cachePublished(CachedState state, List<Placed> placed, long clearCount) {

@@ -120,7 +120,7 @@ class PollSchedulerTest {
     void the_pause_follows_the_duration_of_a_publication_up_to_a_limit() {
         assertThat(publishForASecond(1000, 1, 250)).isEqualTo(NextStep.after(Duration.ofMillis(5)));
         assertThat(publishForASecond(100, 1, 5000)).isEqualTo(NextStep.after(PollScheduler.LONGEST_PAUSE));
-        assertThat(relay.isBusy(now)).isTrue();
+        assertThat(relay.mode(now)).isEqualTo(RelaySignals.Mode.BUSY);
     }
 
     @Test
