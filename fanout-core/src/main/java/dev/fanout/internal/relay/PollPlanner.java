@@ -101,7 +101,8 @@ final class PollPlanner {
         last = poll;
         nextPoll = now + next.nanos();
         publishedBelow = full ? 0 : publication.running();
-        moreRowsLikely = full || (mode == Mode.BUSY && rows > 0);
+        // Appenders that signalled these rows will also signal the next.
+        moreRowsLikely = full || (mode == Mode.BUSY && rows > 0 && poll.source() != WakeSource.LOCAL);
         return signals.enter(mode) ? NextStep.NOW : next;
     }
 

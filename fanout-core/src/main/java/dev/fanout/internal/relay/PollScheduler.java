@@ -14,7 +14,7 @@ import java.util.OptionalLong;
  * Decides when a relay polls next, and whether appenders may skip their notification.
  *
  * <p>AWAKE: the relay requests the lane's wake lock. While the lock is held appenders do not notify, so the relay
- * polls, and pauses between polls for a multiple of a publication's duration. When its load has been below {@link
+ * polls, and pauses between polls for a time that grows with its load. When its load has been below {@link
  * #BUSY_SHARE} for {@link Settings#awakeFor()}, it releases the lock, then obtains a transaction id (the horizon) and
  * becomes DROWSY.
  *
@@ -49,8 +49,11 @@ final class PollScheduler {
     /** The time over which the load is averaged, unless {@link Settings#awakeFor()} is much shorter. */
     static final Duration LOAD_WINDOW = Duration.ofMillis(250);
 
-    /** The pause of an awake relay, as a multiple of a publication's duration. */
-    static final int PAUSE_FACTOR = 10;
+    /** The commits per second from which an awake relay takes the longest pause. */
+    static final double FULL_RATE = 1_600;
+
+    /** The most polls that an awake relay makes per expected commit. */
+    static final int POLLS_PER_COMMIT = 2;
 
     /** The longest pause of an awake relay, which bounds the latency that batching adds. */
     static final Duration LONGEST_PAUSE = Duration.ofMillis(8);
@@ -130,7 +133,7 @@ final class PollScheduler {
             return NextStep.NOW;
         }
         return switch (pollState) {
-            case AWAKE -> pause();
+            case AWAKE -> pause(now);
             case DROWSY -> backOff();
             case ASLEEP -> NextStep.after(settings.pollInterval());
         };
@@ -161,16 +164,23 @@ final class PollScheduler {
         if (commitExpected) {
             return NextStep.after(HINT_POLL);
         }
-        return isRecent(lastRows, now) ? pause() : backOff();
+        return isRecent(lastRows, now) ? pause(now) : backOff();
     }
 
     private boolean isRecent(long time, long now) {
         return now - time <= settings.awakeFor().toNanos();
     }
 
-    private NextStep pause() {
+    /**
+     * Returns the pause of an awake relay. It is proportional to the commit rate, so latency rises gradually. It is
+     * longer where the relay would otherwise publish for over half of its time, or where most polls would be empty.
+     */
+    private NextStep pause(long now) {
+        double rate = load.commitsPerSecond(now);
+        double proportional = LONGEST_PAUSE.toNanos() * (rate / FULL_RATE);
+        double shortest = Math.max((double) load.cost(), 1e9 / (POLLS_PER_COMMIT * rate));
         Duration longest = min(LONGEST_PAUSE, settings.pollInterval());
-        return NextStep.after(min(Duration.ofNanos(PAUSE_FACTOR * load.cost()), longest));
+        return NextStep.after(min(Duration.ofNanos((long) Math.max(proportional, shortest)), longest));
     }
 
     private NextStep drowsy(Publication publication, boolean commitExpected) {

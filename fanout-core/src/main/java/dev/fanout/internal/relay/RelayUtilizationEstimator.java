@@ -4,8 +4,8 @@ package dev.fanout.internal.relay;
 import java.time.Duration;
 
 /**
- * Estimates the duration of a publication, and the share of its time that a relay would spend publishing if it polled
- * once per commit. The share is an exponentially weighted moving average. All times are in nanoseconds.
+ * Estimates the duration of a publication, the commit rate, and the share of its time that a relay would spend publishing
+ * if it polled once per commit. Rate and share are exponentially weighted moving averages. All times are in nanoseconds.
  */
 final class RelayUtilizationEstimator {
 
@@ -15,9 +15,13 @@ final class RelayUtilizationEstimator {
     /** The upper bound of the share, so that a burst is forgotten within about one window. */
     private static final double MAX_SHARE = 0.4;
 
+    /** The upper bound of the rate, for the same reason. */
+    private static final double MAX_RATE = 2 * PollScheduler.FULL_RATE;
+
     private final double window;
     private long cost = MIN_COST;
     private double share;
+    private double rate;
     private long updatedAt;
 
     RelayUtilizationEstimator(Duration window, long now) {
@@ -32,6 +36,7 @@ final class RelayUtilizationEstimator {
         long change = took < cost ? (took - cost) / 2 : Math.min(took - cost, cost) / 8;
         cost = Math.max(MIN_COST, cost + change);
         share = Math.min(MAX_SHARE, share(now) + commits * (cost / window));
+        rate = Math.min(MAX_RATE, commitsPerSecond(now) + commits * (1e9 / window));
         updatedAt = now;
     }
 
@@ -40,6 +45,14 @@ final class RelayUtilizationEstimator {
     }
 
     double share(long now) {
-        return share * StrictMath.exp((double) (updatedAt - now) / window);
+        return share * decay(now);
+    }
+
+    double commitsPerSecond(long now) {
+        return rate * decay(now);
+    }
+
+    private double decay(long now) {
+        return StrictMath.exp((double) (updatedAt - now) / window);
     }
 }

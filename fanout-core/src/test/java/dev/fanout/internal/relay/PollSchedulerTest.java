@@ -2,6 +2,7 @@
 package dev.fanout.internal.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import dev.fanout.Settings;
 import dev.fanout.WakeMode;
@@ -116,10 +117,20 @@ class PollSchedulerTest {
         assertThat(relay.pollState()).isEqualTo(PollScheduler.PollState.ASLEEP);
     }
 
-    @Test
-    void the_pause_follows_the_duration_of_a_publication_up_to_a_limit() {
-        assertThat(publishForASecond(1000, 1, 250)).isEqualTo(NextStep.after(Duration.ofMillis(5)));
-        assertThat(publishForASecond(100, 1, 5000)).isEqualTo(NextStep.after(PollScheduler.LONGEST_PAUSE));
+    @ParameterizedTest(name = "{0} commits a second, {1} microseconds each: a pause of {2} ms")
+    @CsvSource({
+        "200, 1200, 2.5",
+        "400, 800, 2",
+        "800, 800, 4",
+        "1200, 500, 6",
+        "5000, 100, 8",
+        "400, 5000, 5",
+        "100, 20000, 8"
+    })
+    void the_pause_grows_with_the_commit_rate_and_covers_a_publication(int rate, int micros, double millis) {
+        publishForASecond(rate, 1, micros);
+
+        assertThat(publishForASecond(rate, 1, micros).nanos() / 1e6).isCloseTo(millis, withinPercentage(5));
         assertThat(relay.mode(now)).isEqualTo(RelaySignals.Mode.BUSY);
     }
 
