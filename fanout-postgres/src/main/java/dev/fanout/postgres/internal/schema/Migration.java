@@ -55,6 +55,7 @@ record Migration(String version, String script, int checksum) {
         "V24__audits.sql",
         "V25__rate_limits.sql",
         "V26__timers.sql",
+        "V27__cheaper_appends.sql",
     };
 
     static List<Migration> all() {

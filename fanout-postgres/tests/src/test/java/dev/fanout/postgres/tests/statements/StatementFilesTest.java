@@ -180,7 +180,7 @@ class StatementFilesTest {
                 .map(name -> dynamicTest(name, () -> {
                     String sql = parts(name).get(0);
                     assertThat(genericPlan(database, "explain verbose", sql))
-                            .contains("pg_try_advisory_lock_shared", "nextval(CASE")
+                            .contains("pg_try_advisory_lock_shared", "nextval(")
                             .doesNotContain("wake(", "outbox_id(");
                 }));
     }
