@@ -83,13 +83,13 @@ class EmitEquivalenceTest {
     @BeforeEach
     void createStreamsAndReference() {
         database.reset();
-        Engines.on(database.dataSource(), 1).stream("hashed", s -> s.entities("hashed", "twice")
-                        .partitions(7)
-                        .lane(3))
+        Engines.on(database.dataSource(), 1).stream(
+                        "hashed",
+                        s -> s.entities("hashed", "twice").partitions(7).lane(3))
                 .stream("tenants", s -> s.entities("by_tenant", "twice").partitions(5))
-                .stream("repartitioned", s -> s.entities("repartitioned")
-                        .partitions(6)
-                        .lane(7))
+                .stream(
+                        "repartitioned",
+                        s -> s.entities("repartitioned").partitions(6).lane(7))
                 .build()
                 .close();
         database.execute("update fanout.stream set partitioner = 'tenant-1' where name = 'tenants';"
@@ -165,8 +165,7 @@ class EmitEquivalenceTest {
             tx.rollback(before);
             ServerErrorMessage error = Objects.requireNonNull(e.getServerErrorMessage());
             assertThat(error.getRoutine()).as(e.getMessage()).isEqualTo("exec_stmt_raise");
-            return List.of(
-                    "error", error.getSQLState(), error.getMessage(), error.getDetail() + " " + error.getHint());
+            return List.of("error", error.getSQLState(), error.getMessage(), error.getDetail() + " " + error.getHint());
         }
         return List.of(version, query(tx, ROWS));
     }
