@@ -64,6 +64,7 @@
         <bench.form>quick</bench.form>
         <bench.only>all</bench.only>
         <bench.audit.sizes/>
+        <bench.delayed/>
       </properties>
       <build>
         <plugins>
@@ -87,6 +88,7 @@
                 <argument>-Dorg.slf4j.simpleLogger.defaultLogLevel=warn</argument>
                 <argument>-Dbench.peers=${bench.peers}</argument>
                 <argument>-Dbench.audit.sizes=${bench.audit.sizes}</argument>
+                <argument>-Dbench.delayed=${bench.delayed}</argument>
                 <argument>-classpath</argument>
                 <classpath/>
                 <argument>dev.fanout.benchmarks.Benchmarks</argument>
@@ -123,11 +125,12 @@
         </pluginManagement>
       </build>
     </profile>
-    <!-- Adds Debezium and Axon Framework as contenders. Use it with the profiles run and bench. -->
+    <!-- Adds Debezium, Axon Framework and Spring Modulith as contenders. Use it with the profiles run and bench.
+         -Dbench.peers=DebeziumContender,AxonContender selects some of them. -->
     <profile>
       <id>peers</id>
       <properties>
-        <bench.peers>DebeziumContender,AxonContender</bench.peers>
+        <bench.peers>DebeziumContender,AxonContender,ModulithContender</bench.peers>
         <debezium.version>3.7.1.Final</debezium.version>
         <!-- 5 needs Java 21 -->
         <axon.version>4.13.0</axon.version>
@@ -158,6 +161,21 @@
         <dependency>
           <groupId>org.springframework</groupId>
           <artifactId>spring-jdbc</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework.modulith</groupId>
+          <artifactId>spring-modulith-events-jdbc</artifactId>
+          <version>${spring-modulith.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework.modulith</groupId>
+          <artifactId>spring-modulith-events-jackson</artifactId>
+          <version>${spring-modulith.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-autoconfigure</artifactId>
+          <version>${spring-boot.version}</version>
         </dependency>
         <!-- Axon's JSON serializer needs Jackson 2 and its date module. -->
         <dependency>

@@ -7,6 +7,7 @@ import static dev.fanout.benchmarks.Ways.ROWS_BY_HAND;
 
 import dev.fanout.benchmarks.Way.Delivery;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -33,15 +34,17 @@ final class AppendFigure implements Figure {
     /** A round that is not counted: the first would have its code compiled while it is measured. */
     private static void warmUp(Bench bench) throws SQLException {
         for (Contender way : bench.withPeers(ROWS_BY_HAND, LOOP_BY_HAND, FANOUT)) {
-            rate(bench, way, SOME);
+            rate(bench, way, SOME, bench.form().measured().multipliedBy(2));
         }
     }
 
     private static void measure(Bench bench, int threads) throws SQLException {
-        Rounds rates = new Rounds();
-        for (int round = 0; round < bench.form().rounds(); round++) {
+        Rounds<Contender> rates = new Rounds<>();
+        Form.Comparison comparison = bench.form().comparison();
+        int rounds = threads == SOME ? comparison.appendRounds() : comparison.rounds();
+        for (int round = 0; round < rounds; round++) {
             for (Contender way : Bench.inTurn(round, bench.withPeers(ROWS_BY_HAND, LOOP_BY_HAND, FANOUT))) {
-                rates.add(way, rate(bench, way, threads));
+                rates.add(way, rate(bench, way, threads, comparison.measured()));
             }
         }
         Figures figures = bench.figures();
@@ -49,6 +52,7 @@ final class AppendFigure implements Figure {
         figures.add("append.loop." + threads, rates.medianRatio(LOOP_BY_HAND, ROWS_BY_HAND), "x");
         for (Contender peer : bench.peers()) {
             figures.add("append." + peer.key() + "." + threads, rates.medianRatio(peer, ROWS_BY_HAND), "x");
+            figures.add("append.ratio." + peer.key() + "." + threads, rates.medianRatio(FANOUT, peer), "x");
         }
         figures.add("append.events." + threads, rates.median(FANOUT), "events/s");
         figures.add("append.rows." + threads, rates.median(ROWS_BY_HAND), "events/s");
@@ -77,23 +81,23 @@ final class AppendFigure implements Figure {
         bench.figures().add("append.down", Statistics.median(ratios), "x");
     }
 
-    private static double rate(Bench bench, Contender kind, int threads) throws SQLException {
+    private static double rate(Bench bench, Contender kind, int threads, Duration time) throws SQLException {
         return bench.fresh(kind, (way, database) -> {
             way.fill(Payloads.ENTITIES);
             if (kind == ROWS_BY_HAND) {
-                return rate(bench, way, threads);
+                return rate(bench, way, threads, time);
             }
             try (Delivery delivery = way.deliver((entity, version) -> {})) {
                 Bench.await("the first events", () -> delivery.acknowledged() >= Payloads.ENTITIES);
-                return rate(bench, way, threads);
+                return rate(bench, way, threads, time);
             }
         });
     }
 
-    private static double rate(Bench bench, Way way, int threads) throws SQLException {
+    private static double rate(Bench bench, Way way, int threads, Duration time) throws SQLException {
         try (Load load = Load.start(way, threads)) {
-            Bench.pause(bench.form().warmUp());
-            return Load.rate(load::committed, bench.form().measured());
+            Bench.pause(bench.form().comparison().warmUp());
+            return Load.rate(load::committed, time);
         }
     }
 }

@@ -101,7 +101,7 @@ final class Bench implements AutoCloseable {
         return inTurn(round, List.of(ways));
     }
 
-    static <C extends Contender> List<C> inTurn(int round, List<C> contenders) {
+    static <C> List<C> inTurn(int round, List<C> contenders) {
         List<C> order = new ArrayList<>(contenders);
         Collections.rotate(order, round);
         return order;

@@ -12,6 +12,7 @@ public final class Benchmarks {
 
     private static final List<Figure> ALL = List.of(
             new AppendFigure(),
+            new WriterFigure(),
             new PacedFigure(),
             new LatencyFigure(),
             new DrainFigure(),
@@ -47,6 +48,7 @@ public final class Benchmarks {
 
     /** Measures; a group that fails says so and the others follow. */
     static boolean run(Form form, Figures figures, Set<String> groups) {
+        checkGroups(groups);
         boolean complete = true;
         long begun = System.nanoTime();
         try (Bench bench = Bench.start(form, figures)) {
@@ -59,6 +61,15 @@ public final class Benchmarks {
         }
         figures.remark("all of it took " + secondsSince(begun) + " s");
         return complete;
+    }
+
+    private static void checkGroups(Set<String> groups) {
+        List<String> names = ALL.stream().map(Figure::name).distinct().toList();
+        for (String group : groups) {
+            if (!group.equals("all") && !names.contains(group)) {
+                throw new IllegalArgumentException("no group is called " + group + ": use all, or some of " + names);
+            }
+        }
     }
 
     private static boolean measure(Figure figure, Bench bench) {

@@ -1,49 +1,69 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.benchmarks;
 
-import dev.fanout.ChildSpec;
-import dev.fanout.Outcome;
+import dev.fanout.testkit.ChildJvm;
 import dev.fanout.testkit.TestDatabase;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Map;
-import java.util.function.UnaryOperator;
 
-/** Statements of an engine whose delay child has very many records pending, beside one whose child has one; at the same time. */
+/**
+ * Compares the statements and the live heap of two idle engines that run at the same time: one has many delayed records
+ * pending, the other has one. {@code -Dbench.delayed=1000000} replaces the form's number of records.
+ */
 final class DelayFigure implements Figure {
 
-    private static final Map<String, UnaryOperator<ChildSpec<Connection>>> LATER =
-            Map.of("later", child -> child.delay(Duration.ofHours(1)).projection(event -> Outcome.applied()));
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     @Override
     public String name() {
-        return "children";
+        return "delay";
     }
 
     @Override
     public void measure(Bench bench) throws SQLException {
-        int pending = bench.form().children().delayed();
+        String property = System.getProperty("bench.delayed", "");
+        int pending = property.isBlank() ? bench.form().children().delayed() : Integer.parseInt(property);
         try (TestDatabase full = bench.server().createDatabase();
                 TestDatabase empty = bench.server().createDatabase()) {
-            try (Family many = Family.start(full, LATER);
-                    Family one = Family.start(empty, LATER)) {
-                many.fill(pending);
-                one.fill(1);
-            }
-            // started anew: otherwise the sweep of one, which has run for longer, is counted and that of the other is
-            // not
-            try (Family many = Family.idle(full, LATER);
-                    Family one = Family.idle(empty, LATER)) {
-                many.fanout().start();
-                one.fanout().start();
-                Bench.pause(IdleFigure.SETTLE);
-                report(bench, pending, full, empty);
+            fill(full, pending);
+            fill(empty, 1);
+            // Both start together, so that the same periodic work falls into the counted time.
+            try (ChildJvm many = start(full);
+                    ChildJvm one = start(empty)) {
+                many.awaitLine("^started$", TIMEOUT);
+                one.awaitLine("^started$", TIMEOUT);
+                // A new engine still opens connections in its first seconds.
+                Duration counted = bench.form().children().delayIdle();
+                Bench.pause(IdleFigure.SETTLE.plus(counted.dividedBy(2)));
+                reportStatements(bench, pending, full, empty);
+                double heap = liveHeap(many);
+                bench.figures().add("delay.heap", heap / liveHeap(one), "x");
+                bench.figures().add("delay.heap.size", heap / 1e6, "MB");
             }
         }
     }
 
-    private static void report(Bench bench, int pending, TestDatabase full, TestDatabase empty) {
+    private static void fill(TestDatabase database, int records) throws SQLException {
+        try (Family family = Family.start(database, Map.of(DelayedNode.CHILD, DelayedNode::delayed))) {
+            family.fill(records);
+        }
+    }
+
+    /** The serial collector reports the live heap exactly, where G1 rounds large arrays up to whole regions. */
+    private static ChildJvm start(TestDatabase database) {
+        return ChildJvm.running(DelayedNode.class)
+                .options("-Xmx128m", "-XX:+UseSerialGC", "-XX:MarkSweepDeadRatio=0", "-XX:+ExitOnOutOfMemoryError")
+                .arguments(database.jdbcUrl(), database.user(), database.password())
+                .start();
+    }
+
+    private static double liveHeap(ChildJvm node) {
+        node.send("heap");
+        return Double.parseDouble(node.awaitLine("^heap (\\d+)$", TIMEOUT).group(1));
+    }
+
+    private static void reportStatements(Bench bench, int pending, TestDatabase full, TestDatabase empty) {
         LoggedStatements logged =
                 LoggedStatements.during(bench, bench.form().children().delayIdle());
         double many = logged.perMinute(full);

@@ -11,7 +11,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 
 /**
  * How quickly a backlog is worked off that waits when the consumer starts: from the moment that it may take its first
@@ -26,40 +28,35 @@ final class DrainFigure implements Figure {
 
     @Override
     public void measure(Bench bench) throws SQLException {
-        besideTheLoop(bench);
-        for (Contender peer : bench.peers()) {
-            measurePeer(bench, peer);
-        }
+        compare(bench);
         flatness(bench);
         snapshot(bench);
     }
 
-    private static void besideTheLoop(Bench bench) throws SQLException {
-        Rounds rates = new Rounds();
+    private static void compare(Bench bench) throws SQLException {
+        Rounds<Contender> rates = new Rounds<>();
         try (Backlog loop = Backlog.of(bench, LOOP_BY_HAND, bench.form().drain());
                 Backlog fanout = Backlog.of(bench, FANOUT, bench.form().drain())) {
-            // not counted: the code is being compiled
-            loop.drain(false);
-            fanout.drain(false);
-            for (int round = 0; round < bench.form().drainRounds(); round++) {
-                for (Ways way : Bench.inTurn(round, LOOP_BY_HAND, FANOUT)) {
-                    rates.add(way, (way == FANOUT ? fanout : loop).drain(false));
+            Map<Contender, Backlog> backlogs = Map.of(LOOP_BY_HAND, loop, FANOUT, fanout);
+            // The first round is not counted: the JVM is still compiling the code.
+            for (int round = -1; round < bench.form().comparison().rounds(); round++) {
+                for (Contender contender : Bench.inTurn(round, bench.withPeers(LOOP_BY_HAND, FANOUT))) {
+                    Backlog backlog = backlogs.get(contender);
+                    double rate = backlog == null ? drainPeer(bench, contender) : backlog.drain(false);
+                    if (round >= 0) {
+                        rates.add(contender, rate);
+                    }
                 }
             }
         }
-        bench.figures().add("drain.ratio", rates.medianRatio(FANOUT, LOOP_BY_HAND), "x");
-        bench.figures().add("drain.events", rates.median(FANOUT), "events/s");
-        bench.figures().add("drain.loop", rates.median(LOOP_BY_HAND), "events/s");
-    }
-
-    private static void measurePeer(Bench bench, Contender peer) throws SQLException {
-        // Not counted, as for fanout: the JVM is still compiling the peer's code.
-        drainPeer(bench, peer);
-        List<Double> rates = new ArrayList<>();
-        for (int round = 0; round < bench.form().drainRounds(); round++) {
-            rates.add(drainPeer(bench, peer));
-        }
-        bench.figures().add("drain." + peer.key(), Statistics.median(rates), "events/s");
+        Figures figures = bench.figures();
+        figures.add("drain.ratio", rates.medianRatio(FANOUT, LOOP_BY_HAND), "x");
+        figures.add("drain.events", rates.median(FANOUT), "events/s");
+        figures.add("drain.loop", rates.median(LOOP_BY_HAND), "events/s");
+        bench.peers().forEach(peer -> figures.add("drain." + peer.key(), rates.median(peer), "events/s"));
+        bench.peers().stream()
+                .max(Comparator.comparingDouble(rates::median))
+                .ifPresent(fastest -> figures.add("drain.ratio.fastest", rates.medianRatio(FANOUT, fastest), "x"));
     }
 
     /** A replication slot is not copied with a database, so each round fills its own backlog. */

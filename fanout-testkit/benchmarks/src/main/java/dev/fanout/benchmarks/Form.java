@@ -12,12 +12,12 @@ import java.util.Locale;
  * @param rounds how many rounds the ways take turns for
  * @param warmUp how long appenders run before anything is counted
  * @param measured how long is counted
- * @param paced how long events arrive at the lower of the fixed rates
+ * @param comparison the rounds of the groups that compare contenders
  * @param threads the numbers of appending threads
  * @param warmUpSamples how many paced appends come before those that are counted
  * @param samples how many paced appends are counted in a round
  * @param quietSamples how many appends with long pauses are counted
- * @param drainRounds how many rounds of the drains of less than 100,000
+ * @param drainRounds how many rounds of the {@code flat} drains of less than 100,000
  * @param drain the backlog of the drain beside the loop by hand
  * @param flat the backlogs whose rates are compared with the first's, the one of the plain {@code drain.flat} second
  * @param snapshot the backlog drained with a transaction held open
@@ -33,7 +33,7 @@ record Form(
         int rounds,
         Duration warmUp,
         Duration measured,
-        Duration paced,
+        Comparison comparison,
         List<Integer> threads,
         int warmUpSamples,
         int samples,
@@ -48,6 +48,20 @@ record Form(
         Children children,
         Queues queues,
         Documents documents) {
+
+    /**
+     * The rounds of the groups {@code append}, {@code writer}, {@code paced} and {@code drain}. They are short, so
+     * that a change in the machine's speed affects all contenders alike.
+     *
+     * @param rounds how many rounds the contenders take turns for
+     * @param appendRounds the same for appends on eight threads, the figure that the comparison quotes first
+     * @param warmUp how long appenders run in a round before anything is counted
+     * @param measured how long appends at full speed are counted in a round
+     * @param paced how long events arrive in a round at the lower of the fixed rates
+     * @param writerRounds the rounds of the group {@code writer}
+     */
+    record Comparison(
+            int rounds, int appendRounds, Duration warmUp, Duration measured, Duration paced, int writerRounds) {}
 
     /**
      * How much is done with children.
@@ -101,7 +115,7 @@ record Form(
                 3,
                 Duration.ofSeconds(1),
                 Duration.ofSeconds(2),
-                Duration.ofSeconds(6),
+                new Comparison(3, 5, Duration.ofMillis(500), Duration.ofSeconds(1), Duration.ofSeconds(5), 25),
                 List.of(1, 8, 32),
                 50,
                 100,
@@ -125,7 +139,7 @@ record Form(
                 7,
                 Duration.ofSeconds(2),
                 Duration.ofSeconds(10),
-                Duration.ofSeconds(60),
+                new Comparison(7, 7, Duration.ofSeconds(2), Duration.ofSeconds(10), Duration.ofSeconds(60), 201),
                 List.of(1, 8, 32),
                 500,
                 2_000,
@@ -149,7 +163,7 @@ record Form(
                 1,
                 Duration.ofMillis(50),
                 Duration.ofMillis(200),
-                Duration.ofMillis(600),
+                new Comparison(1, 1, Duration.ofMillis(50), Duration.ofMillis(200), Duration.ofMillis(600), 1),
                 List.of(1, 2),
                 5,
                 10,

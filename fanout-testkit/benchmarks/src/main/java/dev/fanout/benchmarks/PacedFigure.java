@@ -37,17 +37,17 @@ final class PacedFigure implements Figure {
 
     @Override
     public void measure(Bench bench) throws SQLException {
-        List<Contender> contenders = bench.withPeers(ROWS_BY_HAND, LOOP_BY_HAND, FANOUT, FANOUT_UNSIGNALLED);
-        compare(bench, contenders, HIGH_RATE, bench.form().paced().dividedBy(2));
-        compare(bench, contenders, LOW_RATE, bench.form().paced());
+        Duration time = bench.form().comparison().paced();
+        compare(bench, bench.withPeers(ROWS_BY_HAND, LOOP_BY_HAND, FANOUT), HIGH_RATE, time.dividedBy(2));
+        compare(bench, bench.withPeers(ROWS_BY_HAND, LOOP_BY_HAND, FANOUT, FANOUT_UNSIGNALLED), LOW_RATE, time);
         countStatements(bench);
     }
 
     private static void compare(Bench bench, List<Contender> contenders, int rate, Duration time) throws SQLException {
-        Rounds cpu = new Rounds();
-        Rounds p50 = new Rounds();
-        Rounds p99 = new Rounds();
-        for (int round = 0; round < bench.form().rounds(); round++) {
+        Rounds<Contender> cpu = new Rounds<>();
+        Rounds<Contender> p50 = new Rounds<>();
+        Rounds<Contender> p99 = new Rounds<>();
+        for (int round = 0; round < bench.form().comparison().rounds(); round++) {
             for (Contender contender : Bench.inTurn(round, contenders)) {
                 Result result = run(bench, contender, rate, time);
                 cpu.add(contender, result.cpuMillis());
@@ -61,7 +61,7 @@ final class PacedFigure implements Figure {
         report(bench, "paced." + rate + ".p99", p99, delivering);
     }
 
-    private static void report(Bench bench, String name, Rounds rounds, List<Contender> contenders) {
+    private static void report(Bench bench, String name, Rounds<Contender> rounds, List<Contender> contenders) {
         contenders.forEach(one -> bench.figures().add(name + "." + one.key(), rounds.median(one), "ms"));
         bench.figures().add(name + ".ratio", rounds.medianRatio(FANOUT, LOOP_BY_HAND), "x");
     }
@@ -106,7 +106,8 @@ final class PacedFigure implements Figure {
         }
         // Autovacuum would do this in a running service. The hand-written loop's join needs the statistics.
         database.execute(Sql.named("analyze"));
-        return entities + append(appender, LOW_RATE, bench.form().warmUp()).size();
+        return entities
+                + append(appender, LOW_RATE, bench.form().comparison().warmUp()).size();
     }
 
     private static List<Commit> append(Appender appender, int rate, Duration time) throws SQLException {
@@ -130,7 +131,9 @@ final class PacedFigure implements Figure {
                     Appender appender = way.appender()) {
                 Bench.await("the warm-up", delivery::acknowledged, warmUp(bench, database, appender));
                 database.execute(Sql.named("reset-statement-counts"));
-                int events = append(appender, LOW_RATE, bench.form().paced()).size();
+                int events = append(
+                                appender, LOW_RATE, bench.form().comparison().paced())
+                        .size();
                 double statements = Double.parseDouble(database.text(Sql.named("count-statements")));
                 bench.figures().add("paced." + LOW_RATE + ".statements", statements / events, "statements");
             }

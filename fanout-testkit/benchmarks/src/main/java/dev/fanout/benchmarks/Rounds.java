@@ -7,24 +7,24 @@ import java.util.List;
 import java.util.Map;
 
 /** What each way measured in each round. */
-final class Rounds {
+final class Rounds<K> {
 
-    private final Map<Contender, List<Double>> values = new HashMap<>();
+    private final Map<K, List<Double>> values = new HashMap<>();
 
-    void add(Contender way, double value) {
+    void add(K way, double value) {
         values.computeIfAbsent(way, any -> new ArrayList<>()).add(value);
     }
 
-    double median(Contender way) {
+    double median(K way) {
         return Statistics.median(of(way));
     }
 
-    double worst(Contender way) {
+    double worst(K way) {
         return of(way).stream().mapToDouble(Double::doubleValue).max().orElseThrow();
     }
 
     /** The median of the rounds' own ratios, so that what slows a whole round counts in neither direction. */
-    double medianRatio(Contender way, Contender beside) {
+    double medianRatio(K way, K beside) {
         List<Double> numerators = of(way);
         List<Double> denominators = of(beside);
         List<Double> ratios = new ArrayList<>();
@@ -34,7 +34,7 @@ final class Rounds {
         return Statistics.median(ratios);
     }
 
-    private List<Double> of(Contender way) {
+    private List<Double> of(K way) {
         return values.getOrDefault(way, List.of());
     }
 }

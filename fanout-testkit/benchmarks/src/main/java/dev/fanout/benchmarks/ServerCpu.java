@@ -18,14 +18,15 @@ final class ServerCpu {
     static double millis(long postmaster) {
         ProcessHandle server = ProcessHandle.of(postmaster).orElseThrow();
         double running = Stream.concat(Stream.of(server), server.descendants())
-                .mapToDouble(ServerCpu::running)
+                .mapToDouble(process -> processMillis(process.pid()))
                 .sum();
         return running + exited(postmaster);
     }
 
-    private static double running(ProcessHandle process) {
+    /** Returns the milliseconds that one process has used so far, or 0 if it has exited or this is not Linux. */
+    static double processMillis(long pid) {
         try {
-            return Long.parseLong(read(process.pid(), "schedstat").split(" ", -1)[0]) / 1e6;
+            return Long.parseLong(read(pid, "schedstat").split(" ", -1)[0]) / 1e6;
         } catch (IOException exitedMeanwhile) {
             return 0;
         }

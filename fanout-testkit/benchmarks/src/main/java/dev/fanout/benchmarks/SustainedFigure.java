@@ -21,8 +21,8 @@ final class SustainedFigure implements Figure {
 
     @Override
     public void measure(Bench bench) throws SQLException {
-        Rounds delivered = new Rounds();
-        Rounds lags = new Rounds();
+        Rounds<Contender> delivered = new Rounds<>();
+        Rounds<Contender> lags = new Rounds<>();
         for (int round = 0; round < bench.form().rounds(); round++) {
             for (Ways way : Bench.inTurn(round, LOOP_BY_HAND, FANOUT)) {
                 Result result = run(bench, way);

@@ -2,6 +2,7 @@
 package dev.fanout.benchmarks;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,6 +15,15 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("long")
 class BenchmarksTest {
+
+    @Test
+    void refuses_an_unknown_group(@TempDir Path directory) {
+        Figures figures = new Figures(System.out, directory.resolve("figures.txt"));
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Benchmarks.run(Form.toy(), figures, Set.of("append", "writers")))
+                .withMessageContainingAll("no group is called writers", "append, writer, paced");
+    }
 
     @Test
     void every_figure_can_be_measured_and_has_a_line_of_its_own(@TempDir Path directory) throws IOException {
@@ -31,6 +41,12 @@ class BenchmarksTest {
                         "append.ratio.1",
                         "append.ratio.2",
                         "append.down",
+                        "writer.total.ratio",
+                        "writer.emit.ratio",
+                        "writer.trigger.ratio",
+                        "writer.emit.net.ratio",
+                        "writer.trigger.net.ratio",
+                        "paced.400.p50.ratio",
                         "paced.50.cpu.ratio",
                         "paced.50.p50.ratio",
                         "paced.400.p99.ratio",
@@ -56,6 +72,7 @@ class BenchmarksTest {
                         "concurrency.ratio",
                         "isolation.p99",
                         "delay.idle",
+                        "delay.heap",
                         "queue.rate",
                         "queue.ratio",
                         "queue.actor",

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.benchmarks;
+
+import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.benchmarks.Ways.Address;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.concurrent.atomic.AtomicLong;
+import javax.sql.DataSource;
+import org.springframework.boot.Banner;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.core.task.TaskDecorator;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.modulith.events.ApplicationModuleListener;
+import org.springframework.modulith.events.IncompleteEventPublications;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/**
+ * Measures Spring Modulith's JDBC event publication registry in a Spring Boot application with default settings.
+ *
+ * <p>An append updates the application's row and publishes an application event, for which Modulith inserts one row.
+ * After the commit, one of Boot's eight task threads calls the {@link ApplicationModuleListener} in a new transaction,
+ * and Modulith marks the row as completed. Events arrive in no particular order, and concurrently.
+ *
+ * <p>A backlog consists of publications whose listener was never called, as after a crash. A drain resubmits them.
+ */
+final class ModulithContender implements Contender {
+
+    @Override
+    public String key() {
+        return "modulith";
+    }
+
+    @Override
+    public Way on(Address address) {
+        return new ModulithWay(address);
+    }
+
+    /** The application event. */
+    record ThingChanged(String entity, long version, String payload) {}
+
+    @EnableAutoConfiguration
+    static class Application {}
+
+    static class Listener {
+
+        private final Way.Handler handler;
+
+        Listener(Way.Handler handler) {
+            this.handler = handler;
+        }
+
+        @ApplicationModuleListener
+        void on(ThingChanged event) {
+            handler.handle(event.entity(), event.version());
+        }
+    }
+
+    private static final class ModulithWay implements Way {
+
+        private final HikariDataSource pool;
+        private final ConfigurableApplicationContext context;
+        private final TransactionTemplate transactions;
+        private final AtomicLong completed = new AtomicLong();
+        private volatile Handler handler = (entity, version) -> {};
+        private volatile boolean delivering;
+
+        ModulithWay(Address address) {
+            this.pool = Connections.pool(address);
+            ApplicationTable.create(pool);
+            this.context = new SpringApplicationBuilder(Application.class)
+                    .bannerMode(Banner.Mode.OFF)
+                    .registerShutdownHook(false)
+                    .properties(
+                            "spring.modulith.events.jdbc.schema-initialization.enabled=true",
+                            // Flyway is on the class path only because of fanout.
+                            "spring.flyway.enabled=false")
+                    .initializers((GenericApplicationContext beans) -> register(beans))
+                    .run();
+            this.transactions = context.getBean(TransactionTemplate.class);
+        }
+
+        private void register(GenericApplicationContext beans) {
+            beans.registerBean(DataSource.class, () -> pool);
+            beans.registerBean(
+                    Listener.class, () -> new Listener((entity, version) -> handler.handle(entity, version)));
+            beans.registerBean(TaskDecorator.class, () -> task -> () -> runIfDelivering(task));
+        }
+
+        /** A task calls the listener and completes the publication. A dropped task leaves it incomplete. */
+        private void runIfDelivering(Runnable task) {
+            if (delivering) {
+                task.run();
+                completed.incrementAndGet();
+            }
+        }
+
+        @Override
+        public Appender appender() {
+            return new Appender() {
+                @Override
+                public long append(String entity, String payload) {
+                    return transactions.execute(status -> publish(entity, payload));
+                }
+
+                @Override
+                public void close() {
+                    // Each transaction returns its connection to the pool.
+                }
+            };
+        }
+
+        @Override
+        public void fill(long events) {
+            for (long left = events; left > 0; left -= Payloads.ENTITIES) {
+                long entities = Math.min(left, Payloads.ENTITIES);
+                transactions.executeWithoutResult(status -> {
+                    for (int entity = 0; entity < entities; entity++) {
+                        publish(Payloads.entity(entity), Payloads.document());
+                    }
+                });
+            }
+            // A task that is still queued when the delivery starts would deliver its event a second time.
+            var executor = context.getBean(ThreadPoolTaskExecutor.class).getThreadPoolExecutor();
+            Bench.await("the dropped tasks", executor::getCompletedTaskCount, events);
+        }
+
+        private long publish(String entity, String payload) {
+            Connection connection = DataSourceUtils.getConnection(pool);
+            try {
+                long version = ApplicationTable.update(connection, entity);
+                context.publishEvent(new ThingChanged(entity, version, payload));
+                return version;
+            } catch (SQLException e) {
+                throw new IllegalStateException("the application's row cannot be updated", e);
+            } finally {
+                DataSourceUtils.releaseConnection(connection, pool);
+            }
+        }
+
+        @Override
+        public Delivery deliver(Handler to) {
+            handler = to;
+            delivering = true;
+            long readyAt = System.nanoTime();
+            context.getBean(IncompleteEventPublications.class).resubmitIncompletePublications(publication -> true);
+            return new Delivery() {
+                @Override
+                public long acknowledged() {
+                    return completed.get();
+                }
+
+                @Override
+                public long readyAt() {
+                    return readyAt;
+                }
+
+                @Override
+                public void close() {
+                    delivering = false;
+                    checkCompleted();
+                }
+            };
+        }
+
+        /** Spring only logs the failure of a task, so the count of tasks alone does not prove delivery. */
+        private void checkCompleted() {
+            long counted = completed.get();
+            long stored = new JdbcTemplate(pool).queryForObject(Sql.named("modulith-count-completed"), Long.class);
+            if (stored < counted) {
+                throw new IllegalStateException(counted + " tasks ran, but " + stored + " publications are completed");
+            }
+        }
+
+        @Override
+        public void close() {
+            context.close();
+            pool.close();
+        }
+    }
+}
