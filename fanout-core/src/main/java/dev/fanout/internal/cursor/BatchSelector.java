@@ -34,6 +34,9 @@ final class BatchSelector {
     /** Preferred minimum of records per time slice. Fewer are not worth a step if the filter rejects most of them. */
     private static final int MIN_SELECTION = 512;
 
+    /** Reading a smaller batch takes too little time to be worth another thread. */
+    private static final int BACKLOG_RECORDS = 512;
+
     /** A child is slow if a full batch would take longer than this. */
     private static final long SLOW_BATCH_NANOS = Duration.ofMillis(100).toNanos();
 
@@ -43,7 +46,7 @@ final class BatchSelector {
     private final TenantLookahead tenantLookahead;
     private final RetryLookahead retryLookahead;
     private final Platform platform;
-    private final int concurrency;
+    private final MemoryBudget memoryBudget;
 
     private List<LogRecord> buffer = List.of();
     private boolean hasTenants;
@@ -60,13 +63,12 @@ final class BatchSelector {
             Settings settings,
             MemoryBudget memoryBudget,
             BatchSizer batchSizer,
-            Platform platform,
-            int concurrency) {
+            Platform platform) {
         this.partitionReader = partitionReader;
         this.settings = settings;
         this.batchSizer = batchSizer;
         this.platform = platform;
-        this.concurrency = concurrency;
+        this.memoryBudget = memoryBudget;
         this.tenantLookahead = tenantLookahead;
         this.retryLookahead = new RetryLookahead(partitionReader, settings, memoryBudget);
     }
@@ -154,21 +156,37 @@ final class BatchSelector {
         hasTenants = hasTenants
                 || slab.records().stream()
                         .anyMatch(one -> !one.event().entity().tenant().equals(EntityRef.DEFAULT_TENANT));
-        if (concurrency > 1 && slab.records().size() >= batchSizer.records()) {
-            prefetch(slab.records());
-        }
         return new Selection(slab.records(), slab.records().size(), slab.dueIn(), Lookahead.NONE);
     }
 
     /**
-     * Prefetches the next batch during delivery, because reading would otherwise dominate the time of a concurrent
-     * child.
+     * Starts reading the next batch, if the selection is so large that a backlog is likely and the memory budget has
+     * room. Returns whether it did.
      */
-    private void prefetch(List<LogRecord> slab) {
-        long next = slab.get(slab.size() - 1).position() + 1;
-        // The next batch may be twice as large.
-        partitionReader.prefetch(
-                next, Math.min(2 * batchSizer.records(), settings.slabRecords()), batchSizer.bytes(), platform);
+    boolean readAhead(Selection selection) {
+        List<LogRecord> batch = selection.records();
+        return selection.lookahead() == Lookahead.NONE
+                && batch.size() >= Math.min(BACKLOG_RECORDS, settings.slabRecords())
+                && memoryBudget.fitsPipeline(batch)
+                && partitionReader.readAhead(
+                        batch.get(batch.size() - 1).position() + 1,
+                        batchSizer.expectedRecords(),
+                        batchSizer.bytes(),
+                        platform);
+    }
+
+    /** Returns the maximum number of records in the next batch. */
+    int limit() {
+        return batchSizer.records();
+    }
+
+    /** Makes the next batches smaller, after a failed read. */
+    void shrink() {
+        batchSizer.shrink();
+    }
+
+    RecordSourceKind source() {
+        return partitionReader.source();
     }
 
     private Selection withTenantLookahead(long position, CursorState<?> cursorState) {
@@ -219,6 +237,7 @@ final class BatchSelector {
     /** Discards buffered records, so that they are read again. */
     void dropRecords() {
         buffer = List.of();
+        partitionReader.dropReadAhead();
         tenantLookahead.reset();
     }
 

@@ -17,6 +17,7 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +39,9 @@ public final class CursorReporter implements HangListener {
     private final BiConsumer<String, String> unknownEventHandler;
 
     private int failures;
-    private int failuresSinceProgress;
+
+    /** Atomic, because a checkpoint may be reported from another thread. */
+    private final AtomicInteger failuresSinceProgress = new AtomicInteger();
 
     CursorReporter(Attachment attachment, int partition, CursorContext node) {
         this(
@@ -69,7 +72,7 @@ public final class CursorReporter implements HangListener {
 
     /** Returns the number of failed attempts since the last recovery or acknowledged event. */
     int failuresSinceProgress() {
-        return failuresSinceProgress;
+        return failuresSinceProgress.get();
     }
 
     /** Reports a committed checkpoint. */
@@ -77,7 +80,7 @@ public final class CursorReporter implements HangListener {
         List<Event> events = acknowledged.stream().map(LogRecord::event).toList();
         waiterRegistry.applied(child, events);
         if (!events.isEmpty()) {
-            failuresSinceProgress = 0;
+            failuresSinceProgress.set(0);
             listener.acknowledged(child, partition, events);
         }
         Counts now = checkpoint.to().counts().minus(checkpoint.from().counts());
@@ -102,7 +105,7 @@ public final class CursorReporter implements HangListener {
     /** Reports a failed attempt that is retried after {@code pause}. Tolerates a cause whose message throws. */
     void failed(Outcome failedOutcome, @Nullable LogRecord record, long position, Duration pause) {
         failures++;
-        failuresSinceProgress++;
+        failuresSinceProgress.incrementAndGet();
         String description = DeliveryResult.describe(failedOutcome);
         failed.add(new Failed(attachment, partition, description));
         Throwable cause = failedOutcome instanceof Outcome.Failed thrown ? thrown.cause() : null;
@@ -172,7 +175,7 @@ public final class CursorReporter implements HangListener {
         if (failures > 0) {
             LOG.info("child={} partition={} delivers again after attempts={}", child, partition, failures);
             failures = 0;
-            failuresSinceProgress = 0;
+            failuresSinceProgress.set(0);
         }
     }
 

@@ -28,6 +28,7 @@ public final class BatchSizer {
     private int lastCount;
     private long lastNanos;
     private long fixed;
+    private boolean growing = true;
 
     /** Creates a sizer whose first batch has at most {@code first} records. */
     public BatchSizer(MemoryBudget memoryBudget, int first) {
@@ -40,12 +41,18 @@ public final class BatchSizer {
         return Math.min(records, memoryBudget.maxBatchRecords());
     }
 
+    /** Predicts {@link #records()} after the current step. */
+    public int expectedRecords() {
+        return (int) Math.min(growing ? 2L * records : records, memoryBudget.maxBatchRecords());
+    }
+
     public int bytes() {
         return Math.min(bytes, memoryBudget.maxBatchBytes());
     }
 
     /** Records the duration of a step with {@code count} records. */
     public void recordDuration(int count, long nanos) {
+        int before = records;
         int mostRecords = memoryBudget.maxBatchRecords();
         bytes = (int) Math.min(2L * bytes, memoryBudget.maxBatchBytes());
         estimateFixedCost(count, nanos);
@@ -58,6 +65,7 @@ public final class BatchSizer {
             records = (int)
                     Math.min(mostRecords, Math.min(2L * records, count * TARGET_NANOS / Math.max(variableNanos, 1)));
         }
+        growing = records >= 2L * before;
     }
 
     /**
@@ -80,10 +88,6 @@ public final class BatchSizer {
     /** Lowers the size of the next batch to at most {@code most} records. */
     public void limit(int most) {
         records = Math.min(records, most);
-    }
-
-    public boolean isSmallest() {
-        return records() == 1;
     }
 
     /** Shrinks the batch to an eighth. The factor is large because each failed read may cost the server a second. */

@@ -170,22 +170,6 @@ public final class LogCache {
      *     the tail
      */
     public List<LogRecord> read(StreamPartition at, long from, int limit, Supplier<List<LogRecord>> log) {
-        return read(at, from, limit, false, log);
-    }
-
-    /**
-     * Prefetches records into the cache. Concurrent reads of the same position share the query. Does nothing if the
-     * partition has no {@link CacheReader}, because a history must be read sequentially.
-     *
-     * @param log queries the log; not called if the first record is cached
-     * @return some of the records
-     */
-    List<LogRecord> readAhead(StreamPartition at, long from, Supplier<List<LogRecord>> log) {
-        return readersOf(at) == 0 ? List.of() : read(at, from, 1, true, log);
-    }
-
-    private List<LogRecord> read(
-            StreamPartition at, long from, int limit, boolean ahead, Supplier<List<LogRecord>> log) {
         while (true) {
             List<LogRecord> known = cached(at, from, limit);
             if (!known.isEmpty() || awaits(at, from)) {
@@ -193,7 +177,7 @@ public final class LogCache {
             }
             Supplier<Log.Slab> batchReader = () -> new Log.Slab(log.get(), Optional.empty());
             Optional<Log.Slab> answer = readCoalescer.read(
-                    at, from, limit, Duration.ZERO, notificationCount(at), () -> readLog(at, from, ahead, batchReader));
+                    at, from, limit, Duration.ZERO, notificationCount(at), () -> readLog(at, from, batchReader));
             if (answer.isPresent()) {
                 return answer.get().records();
             }
@@ -203,7 +187,7 @@ public final class LogCache {
     /** Reads and caches the records that are due. Concurrent readers with the same delay share one query. */
     Log.Slab readDue(StreamPartition at, long from, int limit, Duration delay, Supplier<Log.Slab> log) {
         return readCoalescer
-                .read(at, from, limit, delay, notificationCount(at), () -> readLog(at, from, false, log))
+                .read(at, from, limit, delay, notificationCount(at), () -> readLog(at, from, log))
                 .orElseGet(log);
     }
 
@@ -211,7 +195,7 @@ public final class LogCache {
         return cachedPartition(at).notificationCount;
     }
 
-    private Log.Slab readLog(StreamPartition at, long from, boolean ahead, Supplier<Log.Slab> log) {
+    private Log.Slab readLog(StreamPartition at, long from, Supplier<Log.Slab> log) {
         long notificationCount;
         long asOf;
         synchronized (this) {
@@ -231,7 +215,7 @@ public final class LogCache {
                     partition.tail = from;
                     partition.tailAsOf = notificationCount;
                 }
-            } else if (ahead || readersOf(at) > 1) {
+            } else if (readersOf(at) > 1) {
                 // A single cursor never reads a record twice, so caching would not help it.
                 put(at, read.records());
             }
@@ -330,7 +314,10 @@ public final class LogCache {
             int begin = (int) Math.min(rest.size(), covered - first);
             int end = after == null ? rest.size() : (int) Math.min(rest.size(), after - first);
             if (begin < end) {
-                add(at, new CachedBatch(List.copyOf(rest.subList(begin, end)), bytesOf(rest.subList(begin, end))));
+                add(
+                        at,
+                        new CachedBatch(
+                                List.copyOf(rest.subList(begin, end)), MemoryBudget.weight(rest.subList(begin, end))));
             }
             rest = rest.subList(Math.max(begin, end), rest.size());
         }
@@ -353,14 +340,6 @@ public final class LogCache {
                     .remove(entry.getKey().position());
             bytes -= entry.getValue().bytes();
         }
-    }
-
-    private static long bytesOf(List<LogRecord> records) {
-        long sum = 0;
-        for (LogRecord record : records) {
-            sum += MemoryBudget.weight(record);
-        }
-        return sum;
     }
 
     private CachedPartition cachedPartition(StreamPartition at) {

@@ -3,6 +3,7 @@ package dev.fanout.internal.log;
 
 import dev.fanout.Settings;
 import dev.fanout.spi.LogRecord;
+import java.util.List;
 
 /**
  * Divides {@link Settings#memoryBytes()}: a sixteenth for the shared {@link LogCache}, and the rest evenly among the
@@ -53,14 +54,33 @@ public final class MemoryBudget {
         return (int) Math.min(slots, settings.slabRecords());
     }
 
-    /** Returns the bytes per cursor. Two batches must fit into the shared cache, or prefetching could not work. */
+    /**
+     * Returns whether a cursor has room for three such batches: one that it checkpoints, one that it delivers and one
+     * that it reads.
+     */
+    public boolean fitsPipeline(List<LogRecord> batch) {
+        return 3 * weight(batch) <= perCursor();
+    }
+
+    /** Returns the bytes per batch. Two batches fit into the shared cache. */
     private long share() {
-        long shared = shared(settings);
-        return Math.min(shared / 2, (settings.memoryBytes() - shared) / cursors);
+        return Math.min(shared(settings) / 2, perCursor());
+    }
+
+    private long perCursor() {
+        return (settings.memoryBytes() - shared(settings)) / cursors;
     }
 
     static long shared(Settings settings) {
         return settings.memoryBytes() / SHARED_PART;
+    }
+
+    static long weight(List<LogRecord> records) {
+        long sum = 0;
+        for (LogRecord record : records) {
+            sum += weight(record);
+        }
+        return sum;
     }
 
     static long weight(LogRecord record) {

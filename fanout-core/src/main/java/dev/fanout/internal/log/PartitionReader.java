@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.log;
 
-import dev.fanout.internal.runtime.AsyncCalls;
+import dev.fanout.internal.runtime.BackgroundCall;
 import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Log;
@@ -13,7 +13,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +34,10 @@ public final class PartitionReader {
     private volatile RecordSourceKind source;
     private @Nullable RecordId lastOfBatch;
     private @Nullable RecordId furthest;
+    private @Nullable ReadAhead readAhead;
+
+    /** A read on another thread, with the value of {@link LogCache#clearCount} before it. */
+    private record ReadAhead(long position, long clearCount, BackgroundCall<Log.Slab> call) {}
 
     /** Identifies a record that was read. MUST NOT keep its content, which may be erased. */
     private record RecordId(long position, UUID event, Instant committedAt) {
@@ -66,13 +69,18 @@ public final class PartitionReader {
         }
     }
 
+    public StreamPartition partition() {
+        return partition;
+    }
+
     public RecordSourceKind source() {
         return source;
     }
 
     /** Reads consecutive records from a position on, at most {@code limit} records and {@code bytes} bytes. */
     public Log.Slab read(long position, int limit, int bytes) {
-        Log.Slab batch = marked(readThroughCache(position, limit, bytes));
+        Log.Slab batch =
+                marked(takeReadAhead(position, limit, bytes).orElseGet(() -> readThroughCache(position, limit, bytes)));
         lastOfBatch = source.needsVerification() ? last(batch) : null;
         return batch;
     }
@@ -184,17 +192,50 @@ public final class PartitionReader {
     }
 
     /**
-     * Prefetches records into the cache on another thread. Ignores a failure, which the next regular read will hit and
-     * report.
+     * Starts reading on another thread, for the next {@link #read} at that position.
+     *
+     * @return false for a delayed child and for the history, which must be read sequentially
      */
-    public void prefetch(long position, int limit, int bytes, Platform platform) {
-        if (delay.isZero()) {
-            CompletableFuture<List<LogRecord>> unused = AsyncCalls.submit(
-                    platform,
-                    () -> logCache.readAhead(
-                            partition,
-                            position,
-                            () -> readLog(position, limit, bytes).records()));
+    public boolean readAhead(long position, int limit, int bytes, Platform platform) {
+        if (!delay.isZero() || !source.canLookAhead()) {
+            return false;
         }
+        if (readAhead == null || readAhead.position() != position) {
+            dropReadAhead();
+            long clearCount = logCache.clearCount();
+            readAhead = new ReadAhead(
+                    position,
+                    clearCount,
+                    BackgroundCall.start(platform, () -> readThroughCache(position, limit, bytes), () -> {}));
+        }
+        return true;
+    }
+
+    /** Discards the records that were read ahead. */
+    public void dropReadAhead() {
+        if (readAhead != null) {
+            readAhead.call().cancel();
+            readAhead = null;
+        }
+    }
+
+    /** Waits for the records that were read ahead, and returns them if they can be used. */
+    private Optional<Log.Slab> takeReadAhead(long position, int limit, int bytes) {
+        ReadAhead started = readAhead;
+        if (started == null || started.position() > position) {
+            return Optional.empty();
+        }
+        if (started.position() < position) {
+            dropReadAhead();
+            return Optional.empty();
+        }
+        readAhead = null;
+        List<LogRecord> records = started.call().join().records();
+        // MUST discard what a clear of the cache discards: it may be erased, or undone by a server crash.
+        if (started.clearCount() != logCache.clearCount() || records.isEmpty()) {
+            return Optional.empty();
+        }
+        List<LogRecord> batch = records.size() > limit ? List.copyOf(records.subList(0, limit)) : records;
+        return Optional.of(new Log.Slab(within(bytes, batch), Optional.empty()));
     }
 }

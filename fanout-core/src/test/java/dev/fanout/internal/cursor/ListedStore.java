@@ -113,6 +113,8 @@ public final class ListedStore implements Store<Object> {
         final Map<Long, Long> gates = new HashMap<>();
         final Set<Long> parked = new HashSet<>();
         final List<Parking> parking = new ArrayList<>();
+        final Map<Long, Long> deliveredLate = new HashMap<>();
+        int failures;
         Cursor stored = Cursor.START;
         boolean fenced;
         boolean interrupted;
@@ -139,11 +141,17 @@ public final class ListedStore implements Store<Object> {
         }
 
         @Override
-        public void delivered(Attachment attachment, Map<Long, Long> versions) {}
+        public void delivered(Attachment attachment, Map<Long, Long> versions) {
+            deliveredLate.putAll(versions);
+        }
 
         @Override
         public void advance(Advance advance) {
             interrupted |= Thread.currentThread().isInterrupted();
+            if (failures > 0) {
+                failures--;
+                throw new StoreUnavailableException("down", null);
+            }
             if (fenced) {
                 throw new FencedException(advance.lease());
             }

@@ -141,24 +141,6 @@ class LogCacheTest {
     }
 
     @Test
-    void what_is_read_ahead_is_there_for_the_only_cursor_that_wants_it() {
-        logCache.add(new Reader(AT, 0));
-        for (int again = 0; again < 2; again++) {
-            logCache.readAhead(AT, 10, () -> log(10, 20));
-        }
-
-        assertThat(positions(10, 10)).hasSize(10);
-        assertThat(reads).isOne();
-    }
-
-    @Test
-    void nothing_is_read_ahead_of_a_history_which_must_be_read_in_order() {
-        logCache.readAhead(AT, 10, () -> log(10, 20));
-
-        assertThat(reads).isZero();
-    }
-
-    @Test
     void cursors_that_ask_at_the_same_time_wait_for_one_answer() throws Exception {
         logCache.add(new Reader(AT, 0));
         logCache.add(new Reader(AT, 0));
@@ -250,7 +232,8 @@ class LogCacheTest {
     @Test
     void what_was_being_read_when_all_was_forgotten_is_not_kept() {
         logCache.add(new Reader(AT, 0));
-        logCache.readAhead(AT, 0, () -> {
+        logCache.add(new Reader(AT, 0));
+        logCache.read(AT, 0, 1, () -> {
             logCache.clear();
             return log(0, 10);
         });
