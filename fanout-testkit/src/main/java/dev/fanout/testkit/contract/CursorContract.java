@@ -292,6 +292,21 @@ abstract class CursorContract<T> extends StoreFixture<T> {
     }
 
     @Test
+    void a_large_checkpoint_may_repeat_a_stored_version() {
+        Map<Long, Long> versions = new HashMap<>();
+        for (long entity = 1; entity <= 1_000; entity++) {
+            versions.put(entity, 4L);
+        }
+        store.cursors().advance(gating(0, 1, versions, Map.of()));
+        versions.replaceAll((entity, version) -> entity == 500 ? version : version + 1);
+
+        store.cursors().advance(gating(1, 2, versions, Map.of()));
+
+        assertThat(cursor().position()).isEqualTo(2);
+        assertThat(gates(1L, 500L, 1_000L)).isEqualTo(Map.of(1L, 5L, 500L, 4L, 1_000L, 5L));
+    }
+
+    @Test
     void passed_versions_that_do_not_exist_are_ignored() {
         store.cursors().advance(gating(0, 1, Map.of(1L, 4L), Map.of(1L, 3L, 2L, 5L)));
         assertThat(gates(1L, 2L)).isEqualTo(Map.of(1L, 4L));

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class GroupCommitCheckpointWriter {
 
     private static final int MANY_GATES = 512;
+    private static final String UNIQUE_VIOLATION = "23505";
 
     private final StoreContext storeContext;
     private final PipelinedTransactions transactions;
@@ -47,10 +48,28 @@ final class GroupCommitCheckpointWriter {
 
     void write(Advance checkpoint) {
         PendingCheckpoint entry = new PendingCheckpoint(checkpoint);
-        if (gates(checkpoint) > MANY_GATES || !groupCommit.write(entry)) {
+        boolean answered = gates(checkpoint) > MANY_GATES ? writeLarge(entry) : groupCommit.write(entry);
+        if (!answered) {
             write(List.of(entry), MultiCheckpointCall.Wait.UNBOUND);
         }
         entry.report();
+    }
+
+    /** Returns false, having written nothing, if one of the gate versions exists. */
+    private boolean writeLarge(PendingCheckpoint entry) {
+        MultiCheckpointCall call =
+                new MultiCheckpointCall(storeContext, List.of(entry.checkpoint), MultiCheckpointCall.Wait.UNBOUND);
+        try {
+            entry.verdict = transactions
+                    .run("advancing " + names(List.of(entry)), entry.checkpoint.lease(), call::runLarge)
+                    .get(0);
+            return true;
+        } catch (SqlFailedException failure) {
+            if (UNIQUE_VIOLATION.equals(failure.sqlState())) {
+                return false;
+            }
+            throw failure;
+        }
     }
 
     private static int gates(Advance checkpoint) {

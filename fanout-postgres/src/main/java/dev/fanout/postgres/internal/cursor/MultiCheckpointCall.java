@@ -69,8 +69,18 @@ final class MultiCheckpointCall {
 
     /** Returns the outcome of each checkpoint, in order. */
     List<Verdict> run(Connection connection, String opening, int openingResults) throws SQLException {
+        return run(name(), connection, opening, openingResults);
+    }
+
+    /** Writes a single checkpoint with {@code advance-large.sql}, which fails if one of its gate versions exists. */
+    List<Verdict> runLarge(Connection connection, String opening, int openingResults) throws SQLException {
+        return run("cursor/advance-large", connection, opening, openingResults);
+    }
+
+    private List<Verdict> run(String name, Connection connection, String opening, int openingResults)
+            throws SQLException {
         try (PreparedStatement statement =
-                connection.prepareStatement(storeContext.statements().chain(opening, name()))) {
+                connection.prepareStatement(storeContext.statements().chain(opening, name))) {
             bind(Parameters.of(statement).add(storeContext.idleTimeout()));
             return verdicts(MultiResults.of(statement).skip(openingResults).rows());
         }

@@ -17,4 +17,4 @@ with checkpoint as materialized (
            unnest(?::integer[]) as ord, unnest(?::integer[]) as raised_from, unnest(?::integer[]) as raised_to,
            unnest(?::integer[]) as passed_from, unnest(?::integer[]) as passed_to) s
      order by s.resource collate "C"
-), ${include:advance}
+), ${include:advance on conflict (attachment, entity_no, version) do nothing}

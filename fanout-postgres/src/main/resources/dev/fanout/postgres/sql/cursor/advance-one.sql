@@ -5,12 +5,4 @@
 --   · 21 its event id · 22 the checkpoint's number in the result · 23, 24 first and last index of its gates to add, from 1
 --   · 25, 26 the same for its gates to remove · 27 to 31 as in fragment/advance.sql
 -- Returns, reads, writes and locks what fragment/advance.sql describes.
-with checkpoint as (
-    select ?::integer as attachment, ?::text as epoch, ?::text as resource, ?::bigint as node,
-           ?::bigint as token, ?::integer as stream, ?::integer as partition, ?::bigint as step,
-           ?::bigint as position, ?::bigint as applied, ?::bigint as gated, ?::bigint as skipped,
-           ?::bigint as filtered, ?::bigint as parked, ?::bigint as discarded, ?::bigint as lost,
-           ?::bigint as from_step, ?::bigint as from_position, ?::bigint as last_position, ?::bigint as last_at,
-           ?::text as last_event, ?::integer as ord, ?::integer as raised_from, ?::integer as raised_to,
-           ?::integer as passed_from, ?::integer as passed_to
-), ${include:advance}
+with ${include:checkpoint-row}, ${include:advance on conflict (attachment, entity_no, version) do nothing}

@@ -1,4 +1,5 @@
--- The body of advance-one.sql and advance-many.sql: fences, compares and writes each row of checkpoint.
+-- The body of advance-one.sql, advance-large.sql and advance-many.sql: fences, compares and writes each row of checkpoint.
+-- Argument: the conflict clause for a gate version that exists
 -- Parameters: 27 whether to wait only briefly for locks (boolean) · 28, 29 entity numbers and versions of the gates to add
 --   (bigint[]) · 30, 31 the same for the gates to remove
 -- Returns a row for each checkpoint whose lease the caller holds in a current epoch: its number, and whether it was written.
@@ -16,7 +17,7 @@
 -- earlier ones. Its publication time is needed, because the same event can return to the same position: if 9 and 8 were
 -- published singly and lost, then 7, 8, 9 published together put 8 at its old position, and 7 would be skipped. A
 -- missing row followed by later ones was removed by retention after it was read, which is no loss.
--- An existing gate version is no error: a gate read before a lost commit may be written again. Superseded rows are
+-- A gate version may exist: a gate read before a lost commit may be written again. Superseded rows are
 -- removed by key and ctid, because a range scan would reread all dead rows that an old snapshot retains.
 owned as materialized (
     select s.*, h.ctid as superseded, h.anchor, h.step as stored_step, h.position as stored_position
@@ -58,7 +59,7 @@ owned as materialized (
     select w.attachment, unnest((?::bigint[])[w.raised_from:w.raised_to]), unnest((?::bigint[])[w.raised_from:w.raised_to])
       from judged w
      where w.written
-    on conflict (attachment, entity_no, version) do nothing
+    ${argument}
 ), passed as (
     delete from ${schema}.gate g
      where g.ctid = any (array(

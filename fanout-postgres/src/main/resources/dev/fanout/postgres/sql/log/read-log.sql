@@ -4,7 +4,8 @@
 --   in any case; the first that would exceed the byte limit ends the batch.
 -- Reads: log by a range of the primary key; event and entity by primary key, once per record · Locks: nothing
 -- The payload is turned into text only where it is returned. The running sum needs no sort: the index gives the order.
--- OFFSET 0 keeps events joined by their key, row by row: from statistics the planner may come to hash whole tables for every batch.
+-- The entity is joined after the running sum, which copies every column that passes it.
+-- OFFSET 0 keeps events and entities joined by their key, row by row: from statistics the planner may come to hash whole tables for every batch.
 select e.position, (date_part('epoch', e.committed_at) * 1000000)::bigint as committed_at, e.tenant_seq,
        ${include:event-columns true}
   from (select l.position, l.committed_at, l.tenant_seq, x.*,
@@ -13,10 +14,8 @@ select e.position, (date_part('epoch', e.committed_at) * 1000000)::bigint as com
           from (select g.position, g.committed_at, g.event_seq, g.tenant_seq from ${schema}.log g
                  where g.stream = ? and g.partition = ? and g.position >= ?
                  order by g.position limit ?) l
-         cross join lateral (select v.*, t.tenant, t.type as entity_type, t.id as entity_id
-                               from ${schema}.event v
-                              cross join lateral (select k.tenant, k.type, k.id from ${schema}.entity k where k.no = v.entity_no limit 1) t
-                              where v.seq = l.event_seq
-                             offset 0) x) e
+         cross join lateral (select * from ${schema}.event v where v.seq = l.event_seq offset 0) x) e
+ cross join lateral (select k.tenant, k.type as entity_type, k.id as entity_id from ${schema}.entity k
+                      where k.no = e.entity_no offset 0) t
  where e.bytes <= ? or e.nth = 1
  order by e.position

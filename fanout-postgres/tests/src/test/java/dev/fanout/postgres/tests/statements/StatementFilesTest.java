@@ -194,6 +194,7 @@ class StatementFilesTest {
 
         return Stream.of(
                         "cursor/advance-one",
+                        "cursor/advance-large",
                         "cursor/advance-many",
                         "cursor/enqueue",
                         "queue/claim-in-bulk",
