@@ -179,7 +179,8 @@ class TenantLatencyTest {
         Fanout<MemoryTransaction> fanout = Fanout.builder(distant(database.connect(time), time, trip)).stream(
                         "assets", stream -> stream.entities("asset"))
                 .child("search", child -> kind.apply(child.of("assets")))
-                .settings(Settings.defaults().slabRecords(SLAB))
+                // No background checkpoints: a step would run inside the slow write, on its thread, and wait for it.
+                .settings(Settings.defaults().slabRecords(SLAB).checkpointInterval(Duration.ZERO))
                 .build();
         fanout.start();
         time.pass(Duration.ofSeconds(5));
