@@ -49,6 +49,10 @@ final class CheckpointScheduler {
         };
     }
 
+    Duration interval() {
+        return interval;
+    }
+
     /** Records a batch that was settled without a failure. Returns whether the traffic is sustained. */
     boolean recordBatch() {
         long now = platform.nanoTime();

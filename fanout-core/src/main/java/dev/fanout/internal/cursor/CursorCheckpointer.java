@@ -48,7 +48,6 @@ final class CursorCheckpointer<T> {
     private final Platform platform;
     private final BiConsumer<Advance, List<LogRecord>> onCheckpoint;
     private final Runnable invalidate;
-    private final Runnable signal;
 
     /** The write of the pending checkpoint. Nothing may change that checkpoint until the write is joined. */
     private @Nullable BackgroundCall<Advance> background;
@@ -58,7 +57,6 @@ final class CursorCheckpointer<T> {
      *
      * @param onCheckpoint receives each committed checkpoint and the records that it acknowledged, on any thread
      * @param invalidate makes the worker's next step reload its state
-     * @param signal requests a step
      */
     CursorCheckpointer(
             CursorState<T> cursorState,
@@ -67,8 +65,7 @@ final class CursorCheckpointer<T> {
             StreamPartition partition,
             Platform platform,
             BiConsumer<Advance, List<LogRecord>> onCheckpoint,
-            Runnable invalidate,
-            Runnable signal) {
+            Runnable invalidate) {
         this.cursorState = cursorState;
         this.scheduler = scheduler;
         this.log = log;
@@ -76,7 +73,6 @@ final class CursorCheckpointer<T> {
         this.platform = platform;
         this.onCheckpoint = onCheckpoint;
         this.invalidate = invalidate;
-        this.signal = signal;
     }
 
     /** Stores whatever the delivery of a batch has not already committed, and parks the given entities. */
@@ -103,7 +99,7 @@ final class CursorCheckpointer<T> {
         plan.markCheckpointed();
         if (overlap) {
             scheduler.clear();
-            background = BackgroundCall.start(platform, () -> write(pending), signal);
+            background = BackgroundCall.start(platform, () -> write(pending));
         } else if (!defer || !scheduler.tryDefer(pending)) {
             flush();
         }
@@ -129,9 +125,9 @@ final class CursorCheckpointer<T> {
         return background == null ? scheduler.isDue() : background.isDone();
     }
 
-    /** Returns when a deferred checkpoint is due. */
+    /** Returns when a deferred checkpoint is due, or when to check a background write. A signal would end a linger. */
     NextStep nextStep() {
-        return scheduler.nextStep();
+        return background == null ? scheduler.nextStep() : NextStep.idleFor(scheduler.interval());
     }
 
     /** Returns once no checkpoint is pending. If the write fails, the next step resumes at the stored cursor. */

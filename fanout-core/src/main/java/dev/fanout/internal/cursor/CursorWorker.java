@@ -174,8 +174,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
                 partition,
                 platform,
                 onCheckpoint,
-                pendingInvalidation::request,
-                signal);
+                pendingInvalidation::request);
         this.partitionReader = new PartitionReader(partition, attachment, cursorStoreAccess, cursorContext.logCache());
         TenantLookahead tenantLookahead = new TenantLookahead(partitionReader, settings, memoryBudget, platform);
         this.batchSelector =

@@ -206,7 +206,7 @@ public final class PartitionReader {
             readAhead = new ReadAhead(
                     position,
                     clearCount,
-                    BackgroundCall.start(platform, () -> readThroughCache(position, limit, bytes), () -> {}));
+                    BackgroundCall.start(platform, () -> readThroughCache(position, limit, bytes)));
         }
         return true;
     }

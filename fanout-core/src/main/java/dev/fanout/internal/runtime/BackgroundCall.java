@@ -23,31 +23,26 @@ public final class BackgroundCall<R> {
         this.call = call;
     }
 
-    /** Starts a call, and runs {@code onEnd} on the other thread when that thread has finished it. */
-    public static <R> BackgroundCall<R> start(Platform platform, Supplier<R> call, Runnable onEnd) {
+    /** Starts a call. */
+    public static <R> BackgroundCall<R> start(Platform platform, Supplier<R> call) {
         BackgroundCall<R> started = new BackgroundCall<>(call);
         try {
-            platform.execute(() -> {
-                if (started.tryRun()) {
-                    onEnd.run();
-                }
-            });
+            platform.execute(started::runOnce);
         } catch (RejectedExecutionException shutDown) {
-            started.tryRun();
+            started.runOnce();
         }
         return started;
     }
 
-    private boolean tryRun() {
+    private void runOnce() {
         if (claimed.getAndSet(true)) {
-            return false;
+            return;
         }
         try {
             result.complete(call.get());
         } catch (RuntimeException | Error failure) {
             result.completeExceptionally(failure);
         }
-        return true;
     }
 
     public boolean isDone() {
@@ -60,7 +55,7 @@ public final class BackgroundCall<R> {
      * @throws RuntimeException what the call threw
      */
     public R join() {
-        tryRun();
+        runOnce();
         Throwable failure = result.handle((value, thrown) -> thrown).join();
         if (failure instanceof Error error) {
             throw error;

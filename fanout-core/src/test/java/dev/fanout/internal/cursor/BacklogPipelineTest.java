@@ -41,7 +41,6 @@ class BacklogPipelineTest {
     private final MemoryBudget memoryBudget = new MemoryBudget(settings);
     private final ListedStore store = new ListedStore(platform);
     private final List<Long> delivered = new ArrayList<>();
-    private int signals;
     private boolean leaseLost;
 
     @Test
@@ -52,7 +51,6 @@ class BacklogPipelineTest {
         platform.settle();
 
         assertThat(store.cursors.stored.position()).isEqualTo(4);
-        assertThat(signals).isOne();
         int reads = store.log.reads;
         worker.step();
         assertThat(delivered).containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L);
@@ -84,6 +82,21 @@ class BacklogPipelineTest {
             worker.step();
         }
         assertThat(delivered).hasSize(12).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void a_worker_at_the_tail_returns_to_a_failed_background_checkpoint() throws Exception {
+        CursorWorker<Object> worker = afterFirstBatch(settings);
+        worker.step();
+        worker.step();
+
+        assertThat(worker.step().nanos())
+                .isEqualTo(settings.checkpointInterval().toNanos());
+        store.cursors.failures = 1;
+        platform.settle();
+        worker.step();
+
+        assertThat(store.cursors.stored.position()).isEqualTo(12);
     }
 
     @Test
@@ -177,6 +190,6 @@ class BacklogPipelineTest {
                         new PartitionFailureBuffer(new WarningThrottle(platform::nanoTime)),
                         (child, why) -> {},
                         platform),
-                () -> signals++);
+                () -> {});
     }
 }
