@@ -96,7 +96,7 @@
   </build>
 
   <profiles>
-    <!-- twenty kills of the process and of the server where the default run has three of each -->
+    <!-- twenty kills of the process and of the server where CI has three of each -->
     <profile>
       <id>kills</id>
       <properties>

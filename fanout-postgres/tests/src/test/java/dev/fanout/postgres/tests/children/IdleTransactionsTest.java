@@ -16,11 +16,13 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 
 /** The server ends a transaction in which nothing is done for half a lease; a handler may take a minute. */
 @FanoutTest
+@Tag("long")
 class IdleTransactionsTest {
 
     private final TestDatabase database;

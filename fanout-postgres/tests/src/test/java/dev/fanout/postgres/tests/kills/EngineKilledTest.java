@@ -20,10 +20,12 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The engine's process is killed with a batch in flight, and another takes over. */
+@Tag("long")
 class EngineKilledTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);

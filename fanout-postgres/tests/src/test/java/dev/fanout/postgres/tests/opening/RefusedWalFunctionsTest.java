@@ -17,12 +17,14 @@ import java.sql.Connection;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Servers that refuse the WAL or control-file functions, as Aurora does. Each test alters its own database's catalog. */
 @FanoutTest
+@Tag("long")
 class RefusedWalFunctionsTest {
 
     private final TestDatabase database;

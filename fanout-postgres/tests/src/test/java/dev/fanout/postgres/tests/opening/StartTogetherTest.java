@@ -18,10 +18,12 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Guards against this failure: eight replicas started on an empty schema, and all but one failed. */
 @FanoutTest
+@Tag("long")
 class StartTogetherTest {
 
     private static final int STORES = 8;

@@ -20,12 +20,14 @@ import java.util.Map;
 import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Upgrades a schema at version 7 that has the roles of that version's script. */
 @FanoutTest
+@Tag("long")
 class UpgradeScriptTest {
 
     /** Every effective privilege of the three roles of a schema, without the schema's name. */

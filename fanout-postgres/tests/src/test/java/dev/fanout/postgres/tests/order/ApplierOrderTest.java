@@ -27,6 +27,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.Test;
  * versions of an entity in order. {@code LostCommitTest} has the path of a publication that a crash takes back.
  */
 @FanoutTest
+@Tag("long")
 class ApplierOrderTest {
 
     private final TestDatabase database;

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.postgresql.PGConnection;
@@ -25,6 +26,7 @@ import org.postgresql.copy.CopyManager;
 
 /** Guards against this failure: after dump and restore into a young cluster, stored transaction ids lay in the future. */
 @FanoutTest
+@Tag("long")
 class RestoreTest {
 
     private static final String TABLES = """

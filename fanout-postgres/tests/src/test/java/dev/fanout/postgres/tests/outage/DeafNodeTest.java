@@ -24,6 +24,7 @@ import javax.sql.DataSource;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
@@ -33,6 +34,7 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
  * listening waited for the next append. Guards against this failure: a listener was deaf for sixteen minutes.
  */
 @FanoutTest
+@Tag("long")
 class DeafNodeTest {
 
     private static final String LISTENERS =

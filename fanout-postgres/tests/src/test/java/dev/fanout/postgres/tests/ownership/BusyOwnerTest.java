@@ -23,10 +23,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Guards against this failure: heartbeats starved among handlers, or ended before the last handler did. */
 @FanoutTest
+@Tag("long")
 class BusyOwnerTest {
 
     private static final int CHILDREN = 12;

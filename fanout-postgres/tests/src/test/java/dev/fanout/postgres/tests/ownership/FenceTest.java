@@ -42,6 +42,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -49,6 +50,7 @@ import org.junit.jupiter.api.Test;
  * whose fence always agrees; the second commits, so that nothing but the fence refuses the first.
  */
 @FanoutTest
+@Tag("long")
 class FenceTest {
 
     private final TestDatabase database;

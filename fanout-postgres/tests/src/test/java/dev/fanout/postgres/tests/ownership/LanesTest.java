@@ -24,10 +24,12 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Several lanes: relays on different nodes at once. */
 @FanoutTest
+@Tag("long")
 class LanesTest {
 
     private static final int LANES = 8;

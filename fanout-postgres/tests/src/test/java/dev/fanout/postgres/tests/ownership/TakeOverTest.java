@@ -25,10 +25,12 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Guards against this failure: leadership stayed until its timeout; a slow handler blocked everybody. */
 @FanoutTest
+@Tag("long")
 class TakeOverTest {
 
     private static final int ROUNDS = 5;

@@ -18,10 +18,12 @@ import java.time.Duration;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A dead listener's backend keeps the relay awake. It is ended; one of a node that lives is not. */
 @FanoutTest
+@Tag("long")
 class WakeHolderTest {
 
     /** Longer than the listener lets a session stand in its way, and then than a lease. */

@@ -25,10 +25,12 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks what can be checked without a JIT compiler: estimated costs, plans and settings. */
 @FanoutTest
+@Tag("long")
 class StablePlansTest {
 
     /** A tenth of the default jit_above_cost, which leaves room for larger tables than these. */

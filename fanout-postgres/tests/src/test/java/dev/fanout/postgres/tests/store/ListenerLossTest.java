@@ -11,11 +11,13 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Guards against this failure: a listener that was deaf for sixteen minutes, and one that was lost and spun, or never came back. */
 @FanoutTest
+@Tag("long")
 class ListenerLossTest {
 
     private static final String LISTENERS =

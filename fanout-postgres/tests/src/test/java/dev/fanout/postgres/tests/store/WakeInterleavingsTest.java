@@ -23,10 +23,12 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Append, fall asleep and commit, step by step, in the orders that matter: who notifies, and what the horizon waits for. */
 @FanoutTest
+@Tag("long")
 class WakeInterleavingsTest {
 
     private final TestDatabase database;

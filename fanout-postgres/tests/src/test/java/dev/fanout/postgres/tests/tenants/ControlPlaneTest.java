@@ -32,12 +32,14 @@ import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 
 /** One process appends for all tenants and runs nothing, another publishes, and workers are started where work waits. */
 @FanoutTest
+@Tag("long")
 class ControlPlaneTest {
 
     /** Nothing is found by polling: what arrives was woken. */

@@ -23,10 +23,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Opens a dump of schema V15 that the second release wrote. {@link CustomerDumpGenerator} describes its contents. */
 @FanoutTest
+@Tag("long")
 class CustomerUpgradeTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);

@@ -10,11 +10,13 @@ import dev.fanout.testkit.PostgresServer;
 import dev.fanout.testkit.TestDatabase;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Compares the schema of each release with the current one. Additions pass. */
 @FanoutTest
+@Tag("long")
 class ReleasedSchemaTest {
 
     private static final String VIEW_COLUMNS = """

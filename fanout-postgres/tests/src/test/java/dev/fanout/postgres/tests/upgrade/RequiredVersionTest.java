@@ -19,10 +19,12 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Starts this release on a schema with one further migration. */
 @FanoutTest
+@Tag("long")
 class RequiredVersionTest {
 
     private static final int NEXT = KnownMigrations.latest() + 1;
