@@ -17,6 +17,9 @@ final class AppendFigure implements Figure {
 
     private static final int SOME = 8;
 
+    /** On two cores, the JIT compiler can use a fifth of the machine for half a minute. */
+    private static final int WARM_UP_FACTOR = 8;
+
     @Override
     public String name() {
         return "append";
@@ -34,7 +37,7 @@ final class AppendFigure implements Figure {
     /** A round that is not counted: the first would have its code compiled while it is measured. */
     private static void warmUp(Bench bench) throws SQLException {
         for (Contender way : bench.withPeers(ROWS_BY_HAND, LOOP_BY_HAND, FANOUT)) {
-            rate(bench, way, SOME, bench.form().measured().multipliedBy(2));
+            rate(bench, way, SOME, bench.form().comparison().measured().multipliedBy(WARM_UP_FACTOR));
         }
     }
 

@@ -115,7 +115,7 @@ record Form(
                 3,
                 Duration.ofSeconds(1),
                 Duration.ofSeconds(2),
-                new Comparison(3, 5, Duration.ofMillis(500), Duration.ofSeconds(1), Duration.ofSeconds(5), 25),
+                new Comparison(3, 5, Duration.ofSeconds(1), Duration.ofSeconds(2), Duration.ofSeconds(5), 25),
                 List.of(1, 8, 32),
                 50,
                 100,
