@@ -75,8 +75,7 @@ final class WriterSession implements AutoCloseable {
             case FANOUT -> appending(new FanoutWay.FanoutAppender(family.fanout(), connection, true));
             case EMIT -> emitting(connection.prepareStatement(Sql.named("writer-emit")));
             case TRIGGER -> {
-                database.execute(
-                        Sql.named("writer-create-trigger").replace(":payload", "'" + Payloads.document() + "'"));
+                database.execute(Sql.named("writer-create-trigger").replace("{{payload}}", Payloads.document()));
                 yield this::update;
             }
         };

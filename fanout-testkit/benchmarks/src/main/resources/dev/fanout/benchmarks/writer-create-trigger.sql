@@ -1,4 +1,4 @@
--- Appends an event for each updated row of the application's table. The caller replaces :payload with a JSON literal.
+-- Appends an event for each updated row of the application's table. The caller replaces {{payload}} with JSON.
 -- As a trigger argument the payload is parsed on every call, like the parameter of an append.
 create function thing_changed() returns trigger language plpgsql as $$
 begin
@@ -6,4 +6,4 @@ begin
     return null;
 end
 $$;
-create trigger thing_changed after update on thing for each row execute function thing_changed(:payload)
+create trigger thing_changed after update on thing for each row execute function thing_changed('{{payload}}')

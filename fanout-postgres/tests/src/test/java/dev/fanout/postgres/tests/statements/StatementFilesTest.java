@@ -90,7 +90,8 @@ class StatementFilesTest {
                 "hand-create-jobs",
                 "create-hot",
                 "documents-create-tables",
-                "audit-create-copy");
+                "audit-create-copy",
+                "writer-create-trigger");
     }
 
     /** Runs the files of another module that make its tables, and plans the others. */

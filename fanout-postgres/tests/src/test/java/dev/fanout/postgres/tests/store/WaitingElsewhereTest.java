@@ -63,7 +63,8 @@ class WaitingElsewhereTest {
 
             assertThat(waiting.get()).isEqualTo(Applied.APPLIED);
             until(names.awaitReplies(), ear);
-            // That may have answered a repeated request. The last reply is sent on another thread, during this delivery.
+            // That may have answered a repeated request. The last reply is sent on another thread, during this
+            // delivery.
             Engines.append(api, "x");
             Drained.await(runner, Engines.PATIENCE);
             mark(ear);
