@@ -51,6 +51,7 @@ class KafkaSinkSpeedTest {
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final int BACKLOG = 30_000;
+    private static final int ROUNDS = Boolean.getBoolean("fanout.speed") ? 3 : 1;
     private static final int BATCH = Settings.defaults().slabRecords();
     private static final int PARTITIONS = Integer.getInteger("stream.partitions", 1);
     private static final int SAMPLES = 100;
@@ -88,12 +89,12 @@ class KafkaSinkSpeedTest {
             Drained.await(fanout, PATIENCE);
         }
         // A new engine has no events in memory, so it reads the backlog from the database.
-        for (int round = 0; round <= 3; round++) {
+        for (int round = 0; round <= ROUNDS; round++) {
             loop.add(drainWithLoop(events));
             engine.add(drainWithEngine("kafka-" + round));
         }
-        double loopRate = BACKLOG * 1e9 / median(loop.subList(1, 4));
-        double engineRate = BACKLOG * 1e9 / median(engine.subList(1, 4));
+        double loopRate = BACKLOG * 1e9 / median(loop.subList(1, ROUNDS + 1));
+        double engineRate = BACKLOG * 1e9 / median(engine.subList(1, ROUNDS + 1));
         System.out.printf(
                 Locale.ROOT,
                 "Kafka drain: engine %.0f events/s, loop %.0f events/s, ratio %.2f%n",
@@ -123,7 +124,7 @@ class KafkaSinkSpeedTest {
                             "kafka", c -> c.of("orders").selfGated(timed))
                     .build()) {
                 fanout.start();
-                for (int round = 0; round <= 3; round++) {
+                for (int round = 0; round <= ROUNDS; round++) {
                     paced(() -> {
                         long start = System.nanoTime();
                         producer.send(record).get();
@@ -139,7 +140,7 @@ class KafkaSinkSpeedTest {
                 }
             }
         }
-        assertThat(broker.read(topic)).hasSize(4 * SAMPLES);
+        assertThat(broker.read(topic)).hasSize((ROUNDS + 1) * SAMPLES);
         System.out.printf(
                 Locale.ROOT,
                 "Kafka p50: commit to broker %.2f ms, commit to projection %.2f ms, plain send %.2f ms%n",

@@ -29,7 +29,7 @@ class OpenSearchSpeedTest {
 
     private static final int EVENTS = 20_000;
     private static final int BULK = 4_096;
-    private static final int ROUNDS = 3;
+    private static final int ROUNDS = Boolean.getBoolean("fanout.speed") ? 3 : 1;
     private static final Duration LIMIT = Duration.ofMinutes(3);
 
     private final TestServer server = TestServer.running();

@@ -46,7 +46,7 @@ class RedisSpeedTest {
 
     private static final int EVENTS = 30_000;
     private static final int LOOP_BATCH = 1_000;
-    private static final int ROUNDS = 3;
+    private static final int ROUNDS = Boolean.getBoolean("fanout.speed") ? 3 : 1;
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final String VALUE = "\"" + "x".repeat(198) + "\"";
 
