@@ -26,6 +26,11 @@ class ConsoleScaleTest {
 
     private static final int CHILDREN = 100;
     private static final int PARKED = 100_000;
+    private static final String SCAN = "select count(md5(cause)) from fanout.parked_entity";
+    private static final int ROUNDS = 5;
+
+    /** About three seconds on an idle machine. */
+    private static final int MAX_SCANS = 45;
 
     @Test
     void pages_load_quickly_with_100_children_and_100000_parked_entities(TestDatabase database) throws Exception {
@@ -73,17 +78,25 @@ class ConsoleScaleTest {
                     child.find("rel=\"next\" href=\"([^\"]+)\""),
                     "/queues",
                     "/entity?type=order&id=99999")) {
-                long[] millis = new long[5];
-                for (int i = 0; i < millis.length; i++) {
+                // The page and the scan alternate, so that other load on the machine slows both.
+                long[] pages = new long[ROUNDS];
+                long[] scans = new long[ROUNDS];
+                for (int round = 0; round < ROUNDS; round++) {
                     long start = System.nanoTime();
                     browser.page(url);
-                    millis[i] = (System.nanoTime() - start) / 1_000_000;
+                    long loaded = System.nanoTime();
+                    database.number(SCAN);
+                    scans[round] = System.nanoTime() - loaded;
+                    pages[round] = loaded - start;
                 }
-                Arrays.sort(millis);
-                LoggerFactory.getLogger(ConsoleScaleTest.class).info("Median of {}: {} ms", url, millis[2]);
-                // The target is one second. The bound allows for a loaded machine.
-                assertThat(millis[2]).as(url).isLessThan(3_000);
+                LoggerFactory.getLogger(ConsoleScaleTest.class)
+                        .info("{}: {} ms, scan: {} ms", url, median(pages) / 1_000_000, median(scans) / 1_000_000);
+                assertThat((double) median(pages) / median(scans)).as(url).isLessThan(MAX_SCANS);
             }
         }
+    }
+
+    private static long median(long[] nanos) {
+        return Arrays.stream(nanos).sorted().toArray()[nanos.length / 2];
     }
 }

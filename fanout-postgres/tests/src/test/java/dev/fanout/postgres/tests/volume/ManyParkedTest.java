@@ -13,8 +13,7 @@ import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
-import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -26,8 +25,14 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class ManyParkedTest {
 
+    private static final String SCAN = "select count(md5(cause)) from fanout.parked_entity";
+    private static final int ROUNDS = 5;
+
+    /** About a second on an idle machine. */
+    private static final int MAX_SCANS = 15;
+
     @Test
-    void a_page_and_the_groups_take_less_than_a_second_each(TestDatabase database) throws Exception {
+    void a_page_and_the_groups_take_a_bounded_multiple_of_a_table_scan(TestDatabase database) throws Exception {
         try (Fanout<Connection> fanout = Engines.on(database.dataSource())
                 .child(Engines.CHILD, child -> child.of(Engines.STREAM).projection(event -> Outcome.applied()))
                 .build()) {
@@ -45,28 +50,40 @@ class ManyParkedTest {
                       from fanout.attachment a, fanout.entity e""");
             Children<Connection> children = fanout.children();
 
-            List<ParkedCause> causes = fast("groups", () -> children.parkedCauses(Engines.CHILD, 50));
+            Runnable scan = () -> database.number(SCAN);
+
+            List<ParkedCause> causes = fast("groups", scan, () -> children.parkedCauses(Engines.CHILD, 50));
             assertThat(causes).hasSize(20).allMatch(group -> group.entities() == 5_000);
-            ParkedPage first = fast("page", () -> children.parkedPage(Engines.CHILD, null, "", 100));
+            ParkedPage first = fast("page", scan, () -> children.parkedPage(Engines.CHILD, null, "", 100));
             ParkedPage ofGroup = fast(
                     "page of a group",
+                    scan,
                     () -> children.parkedPage(
                             Engines.CHILD, causes.get(19).key(), first.next().orElseThrow(), 100));
             assertThat(ofGroup.entities()).hasSize(100).doesNotContainAnyElementsOf(first.entities());
         }
     }
 
-    /** Takes the best of three calls, so that other load on the machine does not decide the result. */
-    private static <R> R fast(String what, Supplier<R> call) {
-        List<R> results = new ArrayList<>();
-        long best = Long.MAX_VALUE;
-        for (int i = 0; i < 3; i++) {
-            long start = System.nanoTime();
-            results.add(call.get());
-            best = Math.min(best, System.nanoTime() - start);
+    /** Alternates the call with the scan, so that other load on the machine slows both, and compares their medians. */
+    private static <R> R fast(String what, Runnable scan, Supplier<R> call) {
+        long[] scans = new long[ROUNDS];
+        long[] calls = new long[ROUNDS];
+        for (int round = 0; round < ROUNDS; round++) {
+            scans[round] = nanos(scan);
+            calls[round] = nanos(call::get);
         }
-        System.out.println(what + ": " + best / 1_000_000 + " ms");
-        assertThat(Duration.ofNanos(best)).as(what).isLessThan(Duration.ofSeconds(1));
-        return results.get(0);
+        System.out.printf("%s: %d ms, scan: %d ms%n", what, median(calls) / 1_000_000, median(scans) / 1_000_000);
+        assertThat((double) median(calls) / median(scans)).as(what).isLessThan(MAX_SCANS);
+        return call.get();
+    }
+
+    private static long nanos(Runnable work) {
+        long start = System.nanoTime();
+        work.run();
+        return System.nanoTime() - start;
+    }
+
+    private static long median(long[] nanos) {
+        return Arrays.stream(nanos).sorted().toArray()[nanos.length / 2];
     }
 }
