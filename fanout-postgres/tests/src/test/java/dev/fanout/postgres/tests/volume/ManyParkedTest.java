@@ -13,6 +13,7 @@ import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
@@ -66,15 +67,16 @@ class ManyParkedTest {
 
     /** Alternates the call with the scan, so that other load on the machine slows both, and compares their medians. */
     private static <R> R fast(String what, Runnable scan, Supplier<R> call) {
+        List<R> results = new ArrayList<>();
         long[] scans = new long[ROUNDS];
         long[] calls = new long[ROUNDS];
         for (int round = 0; round < ROUNDS; round++) {
             scans[round] = nanos(scan);
-            calls[round] = nanos(call::get);
+            calls[round] = nanos(() -> results.add(call.get()));
         }
         System.out.printf("%s: %d ms, scan: %d ms%n", what, median(calls) / 1_000_000, median(scans) / 1_000_000);
         assertThat((double) median(calls) / median(scans)).as(what).isLessThan(MAX_SCANS);
-        return call.get();
+        return results.get(0);
     }
 
     private static long nanos(Runnable work) {
