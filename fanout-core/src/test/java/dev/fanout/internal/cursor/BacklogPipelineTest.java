@@ -4,25 +4,12 @@ package dev.fanout.internal.cursor;
 import static dev.fanout.internal.cursor.Records.record;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.fanout.ChildSpec;
 import dev.fanout.FanoutListener;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Settings;
-import dev.fanout.internal.await.WaiterRegistry;
-import dev.fanout.internal.delivery.ChildHealth;
-import dev.fanout.internal.lag.PartitionFailureBuffer;
-import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
-import dev.fanout.internal.log.MemoryBudget;
-import dev.fanout.internal.log.RecordSourceKind;
-import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.TestPlatform;
-import dev.fanout.internal.runtime.WarningThrottle;
-import dev.fanout.internal.topology.ChildFilter;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.StreamPartition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,16 +19,12 @@ import org.junit.jupiter.api.Test;
 /** Steps a worker by hand. Its background calls run only in {@code platform.settle()}, or when it waits for them. */
 class BacklogPipelineTest {
 
-    private static final StreamPartition AT = new StreamPartition(1, 0);
-    private static final Lease LEASE = new Lease("child/search/0", 1, 1);
-
-    private final TestPlatform platform = new TestPlatform();
     private final Settings settings = Settings.defaults().slabRecords(4);
-    private final LogCache logCache = new LogCache(settings);
-    private final MemoryBudget memoryBudget = new MemoryBudget(settings);
-    private final ListedStore store = new ListedStore(platform);
+    private final CursorWorkerFixture fixture = new CursorWorkerFixture(settings);
+    private final TestPlatform platform = fixture.platform;
+    private final LogCache logCache = fixture.logCache;
+    private final ListedStore store = fixture.store;
     private final List<Long> delivered = new ArrayList<>();
-    private boolean leaseLost;
 
     @Test
     void the_next_read_and_the_checkpoint_run_outside_the_step() throws Exception {
@@ -107,7 +90,7 @@ class BacklogPipelineTest {
         worker.step();
         worker.step();
 
-        assertThat(leaseLost).isTrue();
+        assertThat(fixture.leaseLost).isTrue();
         assertThat(delivered).hasSize(8);
         assertThat(store.cursors.deliveredLate).isEqualTo(Map.of(1L, 8L));
     }
@@ -133,7 +116,7 @@ class BacklogPipelineTest {
 
     @Test
     void a_cursor_without_room_for_three_batches_holds_one() throws Exception {
-        memoryBudget.divideAmong((int) (settings.memoryBytes() / 2_048));
+        fixture.memoryBudget.divideAmong((int) (settings.memoryBytes() / 2_048));
 
         afterFirstBatch(settings);
         assertThat(store.cursors.stored.position()).isEqualTo(4);
@@ -144,52 +127,16 @@ class BacklogPipelineTest {
 
     private CursorWorker<Object> afterFirstBatch(Settings chosen) throws Exception {
         store.log.add(12);
-        CursorWorker<Object> worker = worker(chosen, event -> {
+        Projection projection = event -> {
             delivered.add(event.version());
             return Outcome.applied();
-        });
+        };
+        CursorWorker<Object> worker =
+                fixture.worker(chosen, Duration.ZERO, projection, new FanoutListener() {}, () -> {});
         // The first step looks for requests about parked events.
         while (delivered.isEmpty()) {
             worker.step();
         }
         return worker;
-    }
-
-    private CursorWorker<Object> worker(Settings chosen, Projection projection) {
-        LeaseGuard owner = new LeaseGuard() {
-            @Override
-            public boolean holds(Lease lease) {
-                return true;
-            }
-
-            @Override
-            public void lost(Lease lease) {
-                leaseLost = true;
-            }
-        };
-        return new CursorWorker<>(
-                LEASE,
-                new Attachment(1, "search", "PLAIN", 1, "e", false, Duration.ZERO),
-                AT,
-                new CursorStoreAccess<>(store.log(), store.cursors(), store.parked(), null, null, RecordSourceKind.LOG),
-                new ChildRuntime<>(
-                        ChildSpec.<Object>named("search").of("assets").projection(projection),
-                        ChildFilter.ALL,
-                        () -> ChildFilter.ALL,
-                        new ChildHealth(),
-                        null,
-                        null,
-                        0),
-                new CursorContext(
-                        logCache,
-                        memoryBudget,
-                        chosen,
-                        new FanoutListener() {},
-                        owner,
-                        new WaiterRegistry(),
-                        new PartitionFailureBuffer(new WarningThrottle(platform::nanoTime)),
-                        (child, why) -> {},
-                        platform),
-                () -> {});
     }
 }

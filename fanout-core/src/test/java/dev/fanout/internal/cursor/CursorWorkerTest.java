@@ -4,35 +4,22 @@ package dev.fanout.internal.cursor;
 import static dev.fanout.internal.cursor.Records.record;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.fanout.ChildSpec;
 import dev.fanout.FanoutListener;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Settings;
-import dev.fanout.internal.await.WaiterRegistry;
 import dev.fanout.internal.cursor.ListedStore.ListedCursors;
 import dev.fanout.internal.cursor.ListedStore.ListedLog;
-import dev.fanout.internal.delivery.ChildHealth;
-import dev.fanout.internal.lag.PartitionFailureBuffer;
-import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
-import dev.fanout.internal.log.MemoryBudget;
-import dev.fanout.internal.log.RecordSourceKind;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.DatabaseOutageTracker;
-import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.TestPlatform;
-import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.runtime.WorkerRunner;
-import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.spi.Cursors.Aside;
 import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.StreamPartition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,22 +28,18 @@ import org.junit.jupiter.api.Test;
 
 class CursorWorkerTest {
 
-    private static final StreamPartition AT = new StreamPartition(1, 0);
-    private static final Lease LEASE = new Lease("child/search/0", 1, 1);
-
-    private final TestPlatform platform = new TestPlatform();
     private final Settings settings = Settings.defaults()
             .retryBackoff(Duration.ofSeconds(10))
             .slabRecords(4)
             .checkpointInterval(Duration.ZERO);
-    private final LogCache logCache = new LogCache(settings);
-    private final ListedStore store = new ListedStore(platform);
+    private final CursorWorkerFixture fixture = new CursorWorkerFixture(settings);
+    private final TestPlatform platform = fixture.platform;
+    private final LogCache logCache = fixture.logCache;
+    private final ListedStore store = fixture.store;
     private final ListedLog log = store.log;
     private final ListedCursors ledger = store.cursors;
     private final List<String> told = new ArrayList<>();
     private final List<Long> delivered = new ArrayList<>();
-    private boolean holds = true;
-    private boolean lost;
     private boolean leavesFlag;
     private Outcome answer = Outcome.applied();
     private Duration delay = Duration.ZERO;
@@ -78,7 +61,7 @@ class CursorWorkerTest {
         int reads = log.reads;
 
         for (long position = 0; position < 20; position++) {
-            logCache.published(AT, position + 1, List.of(record(position, 1, position + 1)));
+            logCache.published(CursorWorkerFixture.PARTITION, position + 1, List.of(record(position, 1, position + 1)));
             platform.settle();
         }
 
@@ -172,13 +155,13 @@ class CursorWorkerTest {
 
     @Test
     void a_worker_that_may_not_use_its_lease_delivers_nothing() {
-        holds = false;
+        fixture.holdsLease = false;
         log.add(3);
         start();
         platform.pass(Duration.ofSeconds(5));
         assertThat(delivered).isEmpty();
 
-        holds = true;
+        fixture.holdsLease = true;
         platform.pass(settings.reconcileInterval());
         assertThat(delivered).hasSize(3);
     }
@@ -188,7 +171,7 @@ class CursorWorkerTest {
         log.records.addAll(List.of(record(0, 1, 1), record(1, 2, 1), record(2, 3, 1), record(3, 4, 1)));
         start(event -> {
             delivered.add(event.version());
-            holds = false;
+            fixture.holdsLease = false;
             return Outcome.failed(new IllegalStateException("down"));
         });
 
@@ -201,7 +184,7 @@ class CursorWorkerTest {
         ledger.fenced = true;
         CursorWorker<Object> worker = start();
 
-        assertThat(lost).isTrue();
+        assertThat(fixture.leaseLost).isTrue();
         assertThat(told).contains("fenced");
         assertThat(worker.position()).isZero();
     }
@@ -224,7 +207,7 @@ class CursorWorkerTest {
     @Test
     void a_read_that_failed_is_not_taken_for_the_end_of_the_log() {
         start();
-        logCache.published(AT, 0, List.of());
+        logCache.published(CursorWorkerFixture.PARTITION, 0, List.of());
         log.add(1);
         log.down = true;
         logCache.onAllLogsAdvanced();
@@ -294,30 +277,7 @@ class CursorWorkerTest {
     private CursorWorker<Object> start(Projection projection) {
         WorkerRunner[] activity = new WorkerRunner[1];
         Listener listener = new Listener();
-        CursorWorker<Object> worker = new CursorWorker<>(
-                LEASE,
-                new Attachment(1, "search", "PLAIN", 1, "e", false, delay),
-                AT,
-                new CursorStoreAccess<>(store.log(), store.cursors(), store.parked(), null, null, RecordSourceKind.LOG),
-                new ChildRuntime<>(
-                        ChildSpec.<Object>named("search").of("assets").projection(projection),
-                        ChildFilter.ALL,
-                        () -> ChildFilter.ALL,
-                        new ChildHealth(),
-                        null,
-                        null,
-                        0),
-                new CursorContext(
-                        logCache,
-                        new MemoryBudget(settings),
-                        settings,
-                        listener,
-                        new Owner(),
-                        new WaiterRegistry(),
-                        new PartitionFailureBuffer(new WarningThrottle(platform::nanoTime)),
-                        (child, why) -> {},
-                        platform),
-                () -> activity[0].signal());
+        CursorWorker<Object> worker = fixture.worker(settings, delay, projection, listener, () -> activity[0].signal());
         activity[0] = new WorkerRunner(
                 platform,
                 worker,
@@ -327,19 +287,6 @@ class CursorWorkerTest {
         activity[0].signal();
         platform.settle();
         return worker;
-    }
-
-    private final class Owner implements LeaseGuard {
-
-        @Override
-        public boolean holds(Lease lease) {
-            return holds;
-        }
-
-        @Override
-        public void lost(Lease lease) {
-            lost = true;
-        }
     }
 
     private final class Listener implements FanoutListener {

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.cursor;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.FanoutListener;
+import dev.fanout.Projection;
+import dev.fanout.Settings;
+import dev.fanout.internal.await.WaiterRegistry;
+import dev.fanout.internal.delivery.ChildHealth;
+import dev.fanout.internal.lag.PartitionFailureBuffer;
+import dev.fanout.internal.log.CursorStoreAccess;
+import dev.fanout.internal.log.LogCache;
+import dev.fanout.internal.log.MemoryBudget;
+import dev.fanout.internal.log.RecordSourceKind;
+import dev.fanout.internal.runtime.LeaseGuard;
+import dev.fanout.internal.runtime.TestPlatform;
+import dev.fanout.internal.runtime.WarningThrottle;
+import dev.fanout.internal.topology.ChildFilter;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.StreamPartition;
+import java.time.Duration;
+
+/** Creates the worker of one partition on a {@link ListedStore}, and acts as the owner of its lease. */
+final class CursorWorkerFixture implements LeaseGuard {
+
+    static final StreamPartition PARTITION = new StreamPartition(1, 0);
+
+    final TestPlatform platform = new TestPlatform();
+    final ListedStore store = new ListedStore(platform);
+    final LogCache logCache;
+    final MemoryBudget memoryBudget;
+
+    boolean holdsLease = true;
+    boolean leaseLost;
+
+    CursorWorkerFixture(Settings settings) {
+        logCache = new LogCache(settings);
+        memoryBudget = new MemoryBudget(settings);
+    }
+
+    CursorWorker<Object> worker(
+            Settings settings, Duration delay, Projection projection, FanoutListener listener, Runnable signal) {
+        return new CursorWorker<>(
+                new Lease("child/search/0", 1, 1),
+                new Attachment(1, "search", "PLAIN", 1, "e", false, delay),
+                PARTITION,
+                new CursorStoreAccess<>(store.log(), store.cursors(), store.parked(), null, null, RecordSourceKind.LOG),
+                new ChildRuntime<>(
+                        ChildSpec.<Object>named("search").of("assets").projection(projection),
+                        ChildFilter.ALL,
+                        () -> ChildFilter.ALL,
+                        new ChildHealth(),
+                        null,
+                        null,
+                        0),
+                new CursorContext(
+                        logCache,
+                        memoryBudget,
+                        settings,
+                        listener,
+                        this,
+                        new WaiterRegistry(),
+                        new PartitionFailureBuffer(new WarningThrottle(platform::nanoTime)),
+                        (child, why) -> {},
+                        platform),
+                signal);
+    }
+
+    @Override
+    public boolean holds(Lease lease) {
+        return holdsLease;
+    }
+
+    @Override
+    public void lost(Lease lease) {
+        leaseLost = true;
+    }
+}
