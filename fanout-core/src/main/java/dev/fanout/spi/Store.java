@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spi;
 
+import dev.fanout.spi.internal.Extensions;
+import java.util.Optional;
+
 /**
  * The storage backend for entities, events, the outbox, the log and checkpoints. Implementations are thread-safe.
  *
@@ -181,6 +184,19 @@ public interface Store<T> extends AutoCloseable {
      */
     default Repartitioning repartitioning() {
         throw new UnsupportedOperationException(getClass().getName() + " does not support repartitioning");
+    }
+
+    /**
+     * Returns the store's implementation of an internal interface, such as the storage of timers or rate limits. The
+     * engine looks up every optional feature here. A decorator should forward the call. The default finds the
+     * decorated store through {@link #appends} or {@link #tenants}, if the decorator returns either one unwrapped.
+     *
+     * @param <E> the interface
+     * @param type the interface's class
+     * @return the implementation, or empty if the store lacks the feature
+     */
+    default <E> Optional<E> extension(Class<E> type) {
+        return Extensions.behind(this, type);
     }
 
     /**

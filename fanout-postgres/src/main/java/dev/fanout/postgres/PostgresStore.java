@@ -5,6 +5,9 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.ChildSpec;
 import dev.fanout.StartRefusedException;
 import dev.fanout.postgres.internal.append.PostgresAppends;
+import dev.fanout.postgres.internal.append.PostgresTimers;
+import dev.fanout.postgres.internal.audit.PostgresAuditRecords;
+import dev.fanout.postgres.internal.cluster.PostgresDocumentOperations;
 import dev.fanout.postgres.internal.cluster.PostgresLagStore;
 import dev.fanout.postgres.internal.cluster.PostgresLeases;
 import dev.fanout.postgres.internal.cluster.PostgresRepartitioning;
@@ -21,7 +24,9 @@ import dev.fanout.postgres.internal.log.PostgresTenantEventReader;
 import dev.fanout.postgres.internal.log.TenantNotifyDebouncer;
 import dev.fanout.postgres.internal.notify.PostgresWakes;
 import dev.fanout.postgres.internal.queue.PostgresClaims;
+import dev.fanout.postgres.internal.queue.PostgresFilterBlockedEntities;
 import dev.fanout.postgres.internal.queue.PostgresQueueInstances;
+import dev.fanout.postgres.internal.ratelimit.PostgresRateLimits;
 import dev.fanout.postgres.internal.rebuild.PostgresHistoryAndRebuilds;
 import dev.fanout.postgres.internal.rebuild.PostgresRebuildRequests;
 import dev.fanout.postgres.internal.schema.DdlScript;
@@ -48,10 +53,26 @@ import dev.fanout.spi.Retention;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.Tenants;
 import dev.fanout.spi.Wakes;
+import dev.fanout.spi.internal.AuditRecords;
+import dev.fanout.spi.internal.BoundedUnparking;
+import dev.fanout.spi.internal.DeclaredDelays;
+import dev.fanout.spi.internal.DocumentOperations;
+import dev.fanout.spi.internal.ErasureEvidence;
+import dev.fanout.spi.internal.Extensions;
+import dev.fanout.spi.internal.FilterHistories;
+import dev.fanout.spi.internal.HistoryPolicies;
+import dev.fanout.spi.internal.LogHeads;
+import dev.fanout.spi.internal.NodeVersions;
+import dev.fanout.spi.internal.ParkedSelections;
+import dev.fanout.spi.internal.RateLimitRecords;
+import dev.fanout.spi.internal.ScheduledRetries;
+import dev.fanout.spi.internal.TableSizes;
+import dev.fanout.spi.internal.Timers;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
@@ -99,6 +120,7 @@ public final class PostgresStore implements Store<Connection> {
     private final PostgresHistoryAndRebuilds history;
     private final PostgresLeases leases;
     private final PostgresWakes wakes;
+    private final Extensions extensions;
     private final AtomicBoolean taken = new AtomicBoolean();
     private final @Nullable DeliveryInterceptor interceptor;
     private volatile List<String> transactionalProjections = List.of();
@@ -127,6 +149,21 @@ public final class PostgresStore implements Store<Connection> {
         this.history = new PostgresHistoryAndRebuilds(storeContext);
         this.leases = new PostgresLeases(storeContext);
         this.wakes = new PostgresWakes(storeContext);
+        this.extensions = storeContext.extensions();
+        extensions.register(AuditRecords.class, new PostgresAuditRecords(storeContext));
+        extensions.register(BoundedUnparking.class, new PostgresFilterBlockedEntities(storeContext));
+        extensions.register(DeclaredDelays.class, attachments);
+        extensions.register(DocumentOperations.class, new PostgresDocumentOperations(storeContext));
+        extensions.register(ErasureEvidence.class, erasures);
+        extensions.register(FilterHistories.class, attachments);
+        extensions.register(HistoryPolicies.class, history);
+        extensions.register(LogHeads.class, log);
+        extensions.register(NodeVersions.class, leases);
+        extensions.register(ParkedSelections.class, parked);
+        extensions.register(RateLimitRecords.class, new PostgresRateLimits(storeContext));
+        extensions.register(ScheduledRetries.class, parked);
+        extensions.register(TableSizes.class, distances);
+        extensions.register(Timers.class, new PostgresTimers(storeContext, appends));
     }
 
     /**
@@ -227,6 +264,11 @@ public final class PostgresStore implements Store<Connection> {
      */
     public static String upgradeScript(String schema, int fromVersion) {
         return new DdlScript(new SchemaName(Objects.requireNonNull(schema, "schema"))).upgrade(fromVersion);
+    }
+
+    @Override
+    public <E> Optional<E> extension(Class<E> type) {
+        return extensions.find(type);
     }
 
     @Override

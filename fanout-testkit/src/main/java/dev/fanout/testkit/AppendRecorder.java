@@ -100,18 +100,18 @@ public final class AppendRecorder<T> extends ForwardingStore<T> {
     }
 
     @Override
+    public <E> Optional<E> extension(Class<E> type) {
+        return type == Timers.class ? Optional.of(type.cast(new RecordingTimers<T>(store))) : store.extension(type);
+    }
+
+    @Override
     public Cursors<T> cursors() {
         throw new IllegalStateException(
                 "an append recorder has no children: build the engine without them, or use MemoryStore");
     }
 
     /** Appends in its own transactions and ignores the caller's handle. */
-    private final class Recording implements Timers.Provider<T> {
-
-        @Override
-        public Timers<T> timers() {
-            return new RecordingTimers<>(store);
-        }
+    private final class Recording implements Appends<T> {
 
         @Override
         public List<Result> append(T tx, List<EntityAppend> batch) {

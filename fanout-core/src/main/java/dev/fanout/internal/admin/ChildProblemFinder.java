@@ -195,7 +195,7 @@ final class ChildProblemFinder {
     }
 
     private Optional<RateLimits.Limit> throttlingLimit(Subject child) {
-        ThrottledChildren known = throttled == null ? ThrottledChildren.read(store.distances()) : throttled;
+        ThrottledChildren known = throttled == null ? ThrottledChildren.read(store) : throttled;
         throttled = known;
         return known.limitOf(child.name(), isRebuiltInPlace(child));
     }

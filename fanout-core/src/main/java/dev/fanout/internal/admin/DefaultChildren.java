@@ -271,7 +271,9 @@ public final class DefaultChildren<T> implements Children<T> {
     }
 
     private ParkedSelections selections() {
-        if (engine.store().parked() instanceof ParkedSelections selections) {
+        ParkedSelections selections =
+                engine.store().extension(ParkedSelections.class).orElse(null);
+        if (selections != null) {
             return selections;
         }
         throw new UnsupportedOperationException("this store cannot search or select parked entities");

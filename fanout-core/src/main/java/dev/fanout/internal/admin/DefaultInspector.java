@@ -80,7 +80,10 @@ public final class DefaultInspector implements Inspector {
     public List<NodeStatus> nodes() {
         Leases leases = engine.requireOpen().leases();
         Survey survey = leases.survey();
-        Map<Long, Integer> versions = leases instanceof NodeVersions stored ? stored.schemaVersions() : Map.of();
+        Map<Long, Integer> versions = engine.requireOpen()
+                .extension(NodeVersions.class)
+                .map(NodeVersions::schemaVersions)
+                .orElse(Map.of());
         return survey.nodes().stream()
                 .map(stored -> nodeStatus(stored, survey, versions.get(stored.no())))
                 .sorted(Comparator.comparing(NodeStatus::name).thenComparingLong(NodeStatus::number))
@@ -104,14 +107,17 @@ public final class DefaultInspector implements Inspector {
 
     @Override
     public Optional<Instant> databaseTime() {
-        return engine.requireOpen().parked() instanceof ParkedSelections selections
-                ? Optional.of(selections.now())
-                : Optional.empty();
+        ParkedSelections selections =
+                engine.requireOpen().extension(ParkedSelections.class).orElse(null);
+        return selections != null ? Optional.of(selections.now()) : Optional.empty();
     }
 
     @Override
     public List<TableSize> tableSizes() {
-        return engine.requireOpen().distances() instanceof TableSizes sizes ? sizes.tableSizes() : List.of();
+        return engine.requireOpen()
+                .extension(TableSizes.class)
+                .map(TableSizes::tableSizes)
+                .orElse(List.of());
     }
 
     @Override

@@ -178,7 +178,9 @@ public final class DefaultQueue implements Queue {
         }
 
         private long unparkUntil(Optional<EntityRef> entity, Instant until, long discards) {
-            if (!(queues().blocks() instanceof BoundedUnparking blocks)) {
+            BoundedUnparking blocks =
+                    engine.requireOpen().extension(BoundedUnparking.class).orElse(null);
+            if (blocks == null) {
                 throw new UnsupportedOperationException("this store cannot select an instance's parked entities");
             }
             long entities = blocks.unparkUntil(name, instance.tenant(), instance.id(), entity, until, discards);

@@ -30,7 +30,7 @@ public final class DefaultRateLimits implements RateLimits {
 
     @Override
     public List<Limit> list() {
-        return RateLimitRecords.of(engine.requireOpen().distances()).stream()
+        return RateLimitRecords.of(engine.requireOpen()).stream()
                 .flatMap(records -> records.list().stream())
                 .sorted(Comparator.comparing(Limit::target, ORDER))
                 .toList();
@@ -82,7 +82,7 @@ public final class DefaultRateLimits implements RateLimits {
     }
 
     private RateLimitRecords records() {
-        return RateLimitRecords.of(engine.requireOpen().distances())
+        return RateLimitRecords.of(engine.requireOpen())
                 .orElseThrow(() -> new UnsupportedOperationException("this store has no rate limits"));
     }
 }

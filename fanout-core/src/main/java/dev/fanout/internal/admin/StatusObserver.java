@@ -53,7 +53,7 @@ final class StatusObserver {
                 .max(Comparator.naturalOrder())
                 .orElse(config.settings().leaseLength());
         this.monitor = new LagMonitor(
-                store.distances(),
+                store,
                 engine::layout,
                 engine.childRegistry()::declares,
                 () -> false,

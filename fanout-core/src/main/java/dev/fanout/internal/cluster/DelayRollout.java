@@ -54,7 +54,7 @@ public final class DelayRollout {
 
     public DelayRollout(Store<?> store, ChildRegistry<?> children, NodeCapabilities capabilities, Settings settings) {
         this.store = store;
-        this.delays = store.attachments() instanceof DeclaredDelays supported ? supported : null;
+        this.delays = store.extension(DeclaredDelays.class).orElse(null);
         this.children = children;
         this.capabilities = capabilities;
         this.grace = settings.leaseLength().toNanos();

@@ -79,7 +79,7 @@ public final class FilterRollout {
 
     public FilterRollout(Store<?> store, ChildRegistry<?> children, NodeCapabilities capabilities, Settings settings) {
         this.store = store;
-        this.histories = store.attachments() instanceof FilterHistories supported ? supported : null;
+        this.histories = store.extension(FilterHistories.class).orElse(null);
         this.children = children;
         this.capabilities = capabilities;
         this.settings = settings;

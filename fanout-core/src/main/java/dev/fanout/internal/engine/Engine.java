@@ -110,7 +110,7 @@ public final class Engine<T> {
         FanoutListener listener = engineConfig.listener();
         HandlerOutageStatusStore handlerOutageStatusStore = new HandlerOutageStatusStore(store);
         this.lagMonitor = new LagMonitor(
-                store.distances(),
+                store,
                 this::layout,
                 childRegistry::declares,
                 notificationRouter::isLost,

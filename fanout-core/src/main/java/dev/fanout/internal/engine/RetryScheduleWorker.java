@@ -53,7 +53,8 @@ final class RetryScheduleWorker implements Worker {
 
     @Override
     public NextStep step() {
-        if (!(store.parked() instanceof ScheduledRetries retries)) {
+        ScheduledRetries retries = store.extension(ScheduledRetries.class).orElse(null);
+        if (retries == null) {
             LOG.warn(
                     "retrySchedule has no effect on store={}; requeue by hand",
                     store.getClass().getName());

@@ -23,7 +23,8 @@ final class TableSizeSampler {
 
     void sampleIfDue() {
         long now = store.platform().nanoTime();
-        if (store.distances() instanceof TableSizes sizes && (!sampled || now - sampledAt >= INTERVAL)) {
+        TableSizes sizes = store.extension(TableSizes.class).orElse(null);
+        if (sizes != null && (!sampled || now - sampledAt >= INTERVAL)) {
             sampled = true;
             sampledAt = now;
             try {

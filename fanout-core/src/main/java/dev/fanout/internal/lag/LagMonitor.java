@@ -15,13 +15,13 @@ import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Distances;
 import dev.fanout.spi.Distances.Failed;
 import dev.fanout.spi.Distances.Lane;
 import dev.fanout.spi.Distances.Place;
 import dev.fanout.spi.Distances.Reading;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.Store;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -60,7 +60,7 @@ public final class LagMonitor implements Worker {
     /** How many stuck resources a log message names; the status lists all. */
     private static final int MAX_LOGGED = 5;
 
-    private final Distances distances;
+    private final Store<?> store;
     private final Supplier<Optional<Layout>> layout;
     private final Predicate<Place> known;
     private final ListenOutageDetector listenOutageDetector;
@@ -93,7 +93,7 @@ public final class LagMonitor implements Worker {
      * @param warnings the throttle whose summaries the monitor flushes
      */
     public LagMonitor(
-            Distances distances,
+            Store<?> store,
             Supplier<Optional<Layout>> layout,
             Predicate<Place> known,
             BooleanSupplier listenLost,
@@ -107,7 +107,7 @@ public final class LagMonitor implements Worker {
         this.failureBuffer = new PartitionFailureBuffer(warnings);
         this.leaseLength = settings.leaseLength();
         this.hosts = new UnownedChildFinder(leaseLength);
-        this.distances = distances;
+        this.store = store;
         this.layout = layout;
         this.known = known;
         this.listenOutageDetector = new ListenOutageDetector(listenLost, limits.late());
@@ -170,7 +170,7 @@ public final class LagMonitor implements Worker {
         List<Failed> pending = failureBuffer.pending();
         if (!pending.isEmpty()) {
             storeAt = platform.nanoTime() + STORE_INTERVAL;
-            distances.failed(pending);
+            store.distances().failed(pending);
             failureBuffer.stored(pending);
         }
     }
@@ -224,7 +224,7 @@ public final class LagMonitor implements Worker {
     /** Reads and classifies the current lag. */
     public Status read() {
         try {
-            Reading reading = distances.read();
+            Reading reading = store.distances().read();
             return classify(reading, layout.get().orElseGet(() -> new Layout(List.of(), List.of())));
         } catch (StoreUnavailableException down) {
             listenOutageDetector.outage();
@@ -236,7 +236,7 @@ public final class LagMonitor implements Worker {
     public Status classify(Reading reading, Layout current) {
         boolean mayBeLate = reading.places().stream()
                 .anyMatch(place -> place.age().compareTo(limits.late().dividedBy(2)) > 0);
-        return classify(reading, current, mayBeLate ? ThrottledChildren.read(distances) : ThrottledChildren.NONE);
+        return classify(reading, current, mayBeLate ? ThrottledChildren.read(store) : ThrottledChildren.NONE);
     }
 
     private synchronized Status classify(Reading reading, Layout current, ThrottledChildren throttled) {

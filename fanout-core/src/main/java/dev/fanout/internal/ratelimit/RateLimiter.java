@@ -56,7 +56,7 @@ public final class RateLimiter {
      * @throws StartRefusedException if a child declares a rate, and the store does not support rate limits
      */
     public RateLimiter(Store<?> store, ChildRegistry<?> childRegistry, Settings settings) {
-        this.records = RateLimitRecords.of(store.distances()).orElse(null);
+        this.records = RateLimitRecords.of(store).orElse(null);
         this.childRegistry = childRegistry;
         this.platform = store.platform();
         this.maxAge = 2 * settings.reconcileInterval().toNanos();

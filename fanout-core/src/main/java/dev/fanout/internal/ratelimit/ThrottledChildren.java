@@ -3,7 +3,7 @@ package dev.fanout.internal.ratelimit;
 
 import dev.fanout.RateLimits.Limit;
 import dev.fanout.RateLimits.Scope;
-import dev.fanout.spi.Distances;
+import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.RateLimitRecords;
 import java.util.List;
 import java.util.Optional;
@@ -14,8 +14,8 @@ public record ThrottledChildren(List<Limit> limits) {
     public static final ThrottledChildren NONE = new ThrottledChildren(List.of());
 
     /** Reads the limits from the store. */
-    public static ThrottledChildren read(Distances distances) {
-        return RateLimitRecords.of(distances)
+    public static ThrottledChildren read(Store<?> store) {
+        return RateLimitRecords.of(store)
                 .map(records -> new ThrottledChildren(records.list()))
                 .orElse(NONE);
     }

@@ -57,7 +57,7 @@ final class StreamReader implements Worker {
             EngineConfig<?> config) {
         this.feed = feed;
         this.heads = heads;
-        this.logHeads = (LogHeads) store.log();
+        this.logHeads = store.extension(LogHeads.class).orElseThrow();
         this.config = config;
         this.platform = store.platform();
         this.pager = new LogPager(store, config, feed.stream());

@@ -109,7 +109,7 @@ public final class Subscriptions {
 
     /** Returns null if the database is unreachable. */
     private @Nullable Snapshot initialSnapshot(String stream) {
-        if (!(store.log() instanceof LogHeads)) {
+        if (store.extension(LogHeads.class).isEmpty()) {
             throw new UnsupportedOperationException(store.getClass().getName()
                     + " does not support subscriptions: use the PostgreSQL or the in-memory store");
         }
@@ -128,7 +128,7 @@ public final class Subscriptions {
 
     private @Nullable Snapshot heads(String stream) {
         requireOpen.run();
-        return ((LogHeads) store.log()).heads(stream).orElse(null);
+        return store.extension(LogHeads.class).orElseThrow().heads(stream).orElse(null);
     }
 
     private RunningFeed create(String stream, @Nullable Snapshot initial) {

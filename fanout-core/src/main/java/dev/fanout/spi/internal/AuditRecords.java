@@ -26,16 +26,9 @@ public interface AuditRecords {
     /** How long after its last checkpoint an audit counts as stopped. The view {@code audit_status} has the same time. */
     Duration STOPPED_AFTER = Duration.ofMinutes(1);
 
-    /** Implemented by the {@link dev.fanout.spi.Distances} of a store that supports audits. */
-    interface Provider {
-
-        /** Returns the store's operations. */
-        AuditRecords audits();
-    }
-
     /** Returns a store's operations, or empty if it does not support audits. */
     static Optional<AuditRecords> of(Store<?> store) {
-        return store.distances() instanceof Provider provider ? Optional.of(provider.audits()) : Optional.empty();
+        return store.extension(AuditRecords.class);
     }
 
     /** The parts of a pass, in order. The names are stored. */

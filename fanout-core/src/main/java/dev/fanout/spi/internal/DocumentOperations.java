@@ -12,16 +12,9 @@ import org.jspecify.annotations.Nullable;
 /** Reads and controls the stored state of documents, without their definitions. */
 public interface DocumentOperations {
 
-    /** Implemented by the {@link dev.fanout.spi.Distances} of a store that supports documents. */
-    interface Provider {
-
-        /** Returns the store's operations. */
-        DocumentOperations documents();
-    }
-
     /** Returns a store's operations, or empty if it has no documents. */
     static Optional<DocumentOperations> of(Store<?> store) {
-        return store.distances() instanceof Provider provider ? Optional.of(provider.documents()) : Optional.empty();
+        return store.extension(DocumentOperations.class);
     }
 
     /** Reads the state of all definitions, ordered by name. */

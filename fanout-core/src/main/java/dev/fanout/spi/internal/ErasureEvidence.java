@@ -19,11 +19,7 @@ public interface ErasureEvidence {
 
     /** Returns a store's evidence, or {@link #NONE} if it keeps none. */
     static ErasureEvidence of(Store<?> store) {
-        try {
-            return store.erasures() instanceof ErasureEvidence evidence ? evidence : NONE;
-        } catch (UnsupportedOperationException cannotErase) {
-            return NONE;
-        }
+        return store.extension(ErasureEvidence.class).orElse(NONE);
     }
 
     /**

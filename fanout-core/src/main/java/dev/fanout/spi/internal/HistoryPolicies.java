@@ -22,7 +22,7 @@ public interface HistoryPolicies {
 
     /** Returns a store's policies, or empty if it does not support them. */
     static Optional<HistoryPolicies> of(Store<?> store) {
-        return store.history() instanceof HistoryPolicies policies ? Optional.of(policies) : Optional.empty();
+        return store.extension(HistoryPolicies.class);
     }
 
     /** Reads the policies that were ever set, by stream number. */

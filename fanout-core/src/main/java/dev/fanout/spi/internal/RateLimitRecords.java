@@ -4,7 +4,7 @@ package dev.fanout.spi.internal;
 import dev.fanout.Rate;
 import dev.fanout.RateLimits.Limit;
 import dev.fanout.RateLimits.Target;
-import dev.fanout.spi.Distances;
+import dev.fanout.spi.Store;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -21,14 +21,9 @@ public interface RateLimitRecords {
     /** How long a limit counts as throttled after the start of a reservation that had to wait. */
     Duration THROTTLED_FOR = Duration.ofSeconds(5);
 
-    /** The {@link Distances} of a store that supports rate limits implements it. */
-    interface Provider {
-        RateLimitRecords rateLimits();
-    }
-
     /** Returns the store's records, or empty if it does not support rate limits. */
-    static Optional<RateLimitRecords> of(Distances distances) {
-        return distances instanceof Provider provider ? Optional.of(provider.rateLimits()) : Optional.empty();
+    static Optional<RateLimitRecords> of(Store<?> store) {
+        return store.extension(RateLimitRecords.class);
     }
 
     /** The origin of a stored rate. The names are stored. */

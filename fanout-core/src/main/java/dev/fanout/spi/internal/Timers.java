@@ -4,7 +4,6 @@ package dev.fanout.spi.internal;
 import dev.fanout.Append;
 import dev.fanout.AppendRefusedException;
 import dev.fanout.EntityRef;
-import dev.fanout.spi.Appends;
 import dev.fanout.spi.Appends.EntityAppend;
 import dev.fanout.spi.Causes;
 import dev.fanout.spi.Store;
@@ -28,12 +27,6 @@ public interface Timers<T> {
 
     /** The latest due time. */
     Instant LATEST = Instant.parse("9999-01-01T00:00:00Z");
-
-    /** Implemented by the {@link Appends} of a store that has timers. */
-    interface Provider<T> extends Appends<T> {
-
-        Timers<T> timers();
-    }
 
     /** Identifies a timer. */
     record Key(String tenant, String name) {
@@ -97,8 +90,9 @@ public interface Timers<T> {
     }
 
     /** Returns the timers of a store, if it has any. */
+    @SuppressWarnings("unchecked") // a store's timers use its transaction handle
     static <T> Optional<Timers<T>> of(Store<T> store) {
-        return store.appends() instanceof Provider<T> provider ? Optional.of(provider.timers()) : Optional.empty();
+        return store.extension(Timers.class).map(timers -> (Timers<T>) timers);
     }
 
     /** Refuses what an append may contain, but a timer may not. */

@@ -144,7 +144,7 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
     @Test
     void the_evidence_names_the_children_and_instances_that_received_an_erased_entity() {
         ErasureEvidence evidence =
-                erasures instanceof ErasureEvidence kept ? kept : abort("the store keeps no evidence");
+                store.extension(ErasureEvidence.class).orElseGet(() -> abort("the store keeps no evidence"));
         LogRecord ofA = read(assets(0)).get(0);
         long a = ofA.entityNo();
         long b = read(assets(0)).get(1).entityNo();
@@ -176,7 +176,7 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
     @Test
     void an_attachment_that_has_ended_still_gets_evidence() {
         ErasureEvidence evidence =
-                erasures instanceof ErasureEvidence kept ? kept : abort("the store keeps no evidence");
+                store.extension(ErasureEvidence.class).orElseGet(() -> abort("the store keeps no evidence"));
         long a = read(assets(0)).get(0).entityNo();
         Attachment ended = child("search");
         erasures.erase(List.of(A));

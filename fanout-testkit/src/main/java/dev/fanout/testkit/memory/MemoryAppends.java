@@ -5,14 +5,14 @@ import dev.fanout.Entity;
 import dev.fanout.EntityRef;
 import dev.fanout.spi.Appends;
 import dev.fanout.spi.Layout;
-import dev.fanout.spi.internal.Timers;
+import dev.fanout.spi.internal.Extensions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
 /** Implements {@link Appends} in memory. */
-final class MemoryAppends implements Timers.Provider<MemoryTransaction> {
+final class MemoryAppends implements Appends<MemoryTransaction>, Extensions.Source {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -40,8 +40,8 @@ final class MemoryAppends implements Timers.Provider<MemoryTransaction> {
     }
 
     @Override
-    public Timers<MemoryTransaction> timers() {
-        return new MemoryTimers(database, nodeConnection);
+    public Extensions extensions() {
+        return storeConfig.extensions();
     }
 
     private void wake(MemoryTransaction tx, List<EntityAppend> batch, List<Result> results) {

@@ -15,8 +15,6 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Stream;
 import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.internal.AuditRecords;
-import dev.fanout.spi.internal.RateLimitRecords;
 import dev.fanout.testkit.memory.LogTable.LogRow;
 import dev.fanout.testkit.memory.RebuildTable.RebuildRow;
 import java.time.Duration;
@@ -29,26 +27,14 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /** Implements {@link Distances}, the lag and progress queries, in memory. */
-final class MemoryDistances implements Distances, AuditRecords.Provider, RateLimitRecords.Provider {
+final class MemoryDistances implements Distances {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
-    private final AuditRecords audits;
 
-    MemoryDistances(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) {
-        this.audits = new MemoryAuditRecords(database, nodeConnection, storeConfig);
+    MemoryDistances(MemoryDatabase database, NodeConnection nodeConnection) {
         this.database = database;
         this.nodeConnection = nodeConnection;
-    }
-
-    @Override
-    public AuditRecords audits() {
-        return audits;
-    }
-
-    @Override
-    public RateLimitRecords rateLimits() {
-        return new MemoryRateLimits(database, nodeConnection);
     }
 
     @Override

@@ -10,7 +10,6 @@ import dev.fanout.Queue.State;
 import dev.fanout.RateLimits.Target;
 import dev.fanout.RecordsRemovedException;
 import dev.fanout.spi.Attachments;
-import dev.fanout.spi.Blocks;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Queues;
 import dev.fanout.spi.Repartitioning;
@@ -35,7 +34,7 @@ final class MemoryQueues implements Queues {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
-    private final Blocks blocks;
+    private final MemoryBlocks blocks;
 
     MemoryQueues(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) {
         this.database = database;
@@ -243,7 +242,7 @@ final class MemoryQueues implements Queues {
     }
 
     @Override
-    public Blocks blocks() {
+    public MemoryBlocks blocks() {
         return blocks;
     }
 }

@@ -25,7 +25,20 @@ import dev.fanout.spi.Retention;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.Tenants;
 import dev.fanout.spi.Wakes;
+import dev.fanout.spi.internal.AuditRecords;
+import dev.fanout.spi.internal.BoundedUnparking;
+import dev.fanout.spi.internal.DeclaredDelays;
+import dev.fanout.spi.internal.ErasureEvidence;
+import dev.fanout.spi.internal.Extensions;
+import dev.fanout.spi.internal.FilterHistories;
+import dev.fanout.spi.internal.HistoryPolicies;
+import dev.fanout.spi.internal.LogHeads;
+import dev.fanout.spi.internal.ParkedSelections;
+import dev.fanout.spi.internal.RateLimitRecords;
+import dev.fanout.spi.internal.ScheduledRetries;
+import dev.fanout.spi.internal.Timers;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -58,6 +71,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
     private final MemoryHistory history;
     private final MemoryLeases leases;
     private final MemoryRepartitioning repartitioning;
+    private final Extensions extensions;
     private final AtomicBoolean taken = new AtomicBoolean();
 
     private MemoryStore(MemoryDatabase database, Platform platform, boolean ownsPlatform) {
@@ -77,11 +91,23 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         this.queues = new MemoryQueues(database, nodeConnection, storeConfig);
         this.claims = new MemoryClaims(database, nodeConnection, storeConfig);
         this.retention = new MemoryRetention(database, nodeConnection);
-        this.distances = new MemoryDistances(database, nodeConnection, storeConfig);
+        this.distances = new MemoryDistances(database, nodeConnection);
         this.history = new MemoryHistory(database, nodeConnection, storeConfig);
         this.attachments = new MemoryAttachments(database, nodeConnection, history);
         this.repartitioning = new MemoryRepartitioning(database, nodeConnection);
         this.leases = new MemoryLeases(database, nodeConnection, wakes);
+        this.extensions = storeConfig.extensions();
+        extensions.register(AuditRecords.class, new MemoryAuditRecords(database, nodeConnection, storeConfig));
+        extensions.register(BoundedUnparking.class, queues.blocks());
+        extensions.register(DeclaredDelays.class, attachments);
+        extensions.register(ErasureEvidence.class, erasures);
+        extensions.register(FilterHistories.class, attachments);
+        extensions.register(HistoryPolicies.class, history);
+        extensions.register(LogHeads.class, log);
+        extensions.register(ParkedSelections.class, parked);
+        extensions.register(RateLimitRecords.class, new MemoryRateLimits(database, nodeConnection));
+        extensions.register(ScheduledRetries.class, parked);
+        extensions.register(Timers.class, new MemoryTimers(database, nodeConnection));
     }
 
     static MemoryStore withOwnThreads(MemoryDatabase database) {
@@ -132,6 +158,11 @@ public final class MemoryStore implements Store<MemoryTransaction> {
             nodeConnection.cut(false);
             wakes.reconnect();
         }
+    }
+
+    @Override
+    public <E> Optional<E> extension(Class<E> type) {
+        return extensions.find(type);
     }
 
     @Override

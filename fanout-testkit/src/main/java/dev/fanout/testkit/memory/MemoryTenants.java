@@ -3,10 +3,11 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.Event;
 import dev.fanout.spi.Tenants;
+import dev.fanout.spi.internal.Extensions;
 import java.util.List;
 
 /** Implements {@link Tenants} in memory. */
-final class MemoryTenants implements Tenants {
+final class MemoryTenants implements Tenants, Extensions.Source {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -26,5 +27,10 @@ final class MemoryTenants implements Tenants {
                                 .event(storeConfig.codec(), logRow.tenantSequence())
                                 .in(database.layout.incarnation()))
                         .toList());
+    }
+
+    @Override
+    public Extensions extensions() {
+        return storeConfig.extensions();
     }
 }

@@ -3,10 +3,12 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.Codec;
 import dev.fanout.Settings;
+import dev.fanout.spi.internal.Extensions;
 
 /** The codec and settings that a node declared when it opened its store. */
 final class StoreConfig {
 
+    private final Extensions extensions = new Extensions();
     private volatile Codec codec = UnopenedCodec.INSTANCE;
     private volatile Settings settings = Settings.defaults();
 
@@ -21,5 +23,9 @@ final class StoreConfig {
 
     Settings settings() {
         return settings;
+    }
+
+    Extensions extensions() {
+        return extensions;
     }
 }

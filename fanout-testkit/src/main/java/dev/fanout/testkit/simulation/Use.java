@@ -16,5 +16,21 @@ public enum Use {
     /** Nodes use different lease lengths: every second node's lease is five times as long. */
     LEASES,
     /** Streams are repartitioned, up and down, while other work continues. */
-    REPARTITIONS
+    REPARTITIONS,
+    /** The application schedules, replaces and cancels timers. */
+    TIMERS,
+    /** Children and consumers retry parked entities and dead items on a schedule. */
+    RETRY_SCHEDULES,
+    /** Children have rate limits. */
+    RATE_LIMITS,
+    /** Streams prune their history by a policy. */
+    HISTORY_POLICIES,
+    /** Processes subscribe to streams. */
+    SUBSCRIPTIONS,
+    /** Entities are erased while other work continues. */
+    ERASURES,
+    /** Releases with different filters for the same child run at the same time. */
+    FILTER_ROLLOUTS,
+    /** Releases with different delays for the same child run at the same time. */
+    DELAY_ROLLOUTS
 }

@@ -20,6 +20,7 @@ import dev.fanout.spi.Retention;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.Tenants;
 import dev.fanout.spi.Wakes;
+import java.util.Optional;
 
 /**
  * Base class for store decorators. Forwards every method that does not involve the transaction handle to a delegate.
@@ -43,6 +44,11 @@ public abstract class ForwardingStore<T> implements Store<T> {
     @Override
     public void take() {
         store.take();
+    }
+
+    @Override
+    public <E> Optional<E> extension(Class<E> type) {
+        return store.extension(type);
     }
 
     @Override

@@ -11,8 +11,9 @@ import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StandbyGuard;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.topology.LayoutRegistry;
+import dev.fanout.spi.Appends;
 import dev.fanout.spi.Layout;
-import dev.fanout.spi.internal.Timers;
+import dev.fanout.spi.internal.Extensions;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -31,7 +32,7 @@ import java.util.Set;
  * <p>A failed statement aborts the application's transaction. This class therefore validates what it can before sending
  * anything, and the statements return conflicts and duplicates as values instead of errors.
  */
-public final class PostgresAppends implements Timers.Provider<Connection> {
+public final class PostgresAppends implements Appends<Connection>, Extensions.Source {
 
     private final StoreContext storeContext;
     private final LayoutRegistry layoutRegistry;
@@ -67,8 +68,8 @@ public final class PostgresAppends implements Timers.Provider<Connection> {
     }
 
     @Override
-    public Timers<Connection> timers() {
-        return new PostgresTimers(storeContext, this);
+    public Extensions extensions() {
+        return storeContext.extensions();
     }
 
     /** Refuses a connection that has no writable transaction in the database that the engine serves. */

@@ -29,7 +29,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Timers} on the table {@code timer}. */
-final class PostgresTimers implements Timers<Connection> {
+public final class PostgresTimers implements Timers<Connection> {
 
     /** The results of begin-engine.sql, commit-durably.sql and the statement that sets the lock timeout. */
     private static final int OPENING_RESULTS = 4;
@@ -40,7 +40,7 @@ final class PostgresTimers implements Timers<Connection> {
     private final StoreContext storeContext;
     private final PostgresAppends appends;
 
-    PostgresTimers(StoreContext storeContext, PostgresAppends appends) {
+    public PostgresTimers(StoreContext storeContext, PostgresAppends appends) {
         this.storeContext = storeContext;
         this.appends = appends;
     }

@@ -20,11 +20,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Uses only the public views and functions of documents, so the reader role can read and the runner role can act. */
-final class PostgresDocumentOperations implements DocumentOperations {
+public final class PostgresDocumentOperations implements DocumentOperations {
 
     private final StoreContext storeContext;
 
-    PostgresDocumentOperations(StoreContext storeContext) {
+    public PostgresDocumentOperations(StoreContext storeContext) {
         this.storeContext = storeContext;
     }
 

@@ -5,7 +5,6 @@ import dev.fanout.EntityRef;
 import dev.fanout.Inspector.TableSize;
 import dev.fanout.Status;
 import dev.fanout.postgres.internal.audit.AuditRows;
-import dev.fanout.postgres.internal.audit.PostgresAuditRecords;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.Parameters;
@@ -13,14 +12,10 @@ import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.postgres.internal.ratelimit.PostgresRateLimits;
 import dev.fanout.spi.Causes;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Distances;
-import dev.fanout.spi.internal.AuditRecords;
-import dev.fanout.spi.internal.DocumentOperations;
-import dev.fanout.spi.internal.RateLimitRecords;
 import dev.fanout.spi.internal.RebuildProblems;
 import dev.fanout.spi.internal.TableSizes;
 import dev.fanout.spi.internal.TimerProblems;
@@ -37,12 +32,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Reads lag and status from the public monitoring views, and stores the latest failures and reported problems. */
-public final class PostgresLagStore
-        implements Distances,
-                TableSizes,
-                DocumentOperations.Provider,
-                AuditRecords.Provider,
-                RateLimitRecords.Provider {
+public final class PostgresLagStore implements Distances, TableSizes {
 
     private final StoreContext storeContext;
     private final PooledConnectionRunner connectionRunner;
@@ -54,21 +44,6 @@ public final class PostgresLagStore
         this.connectionRunner = storeContext.connectionRunner();
         this.statements = storeContext.statements();
         this.transactions = new PipelinedTransactions(connectionRunner);
-    }
-
-    @Override
-    public AuditRecords audits() {
-        return new PostgresAuditRecords(storeContext);
-    }
-
-    @Override
-    public RateLimitRecords rateLimits() {
-        return new PostgresRateLimits(storeContext);
-    }
-
-    @Override
-    public DocumentOperations documents() {
-        return new PostgresDocumentOperations(storeContext);
     }
 
     @Override

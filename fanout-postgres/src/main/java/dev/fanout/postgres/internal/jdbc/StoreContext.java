@@ -5,6 +5,7 @@ import dev.fanout.Codec;
 import dev.fanout.Settings;
 import dev.fanout.spi.Declaration;
 import dev.fanout.spi.Limits;
+import dev.fanout.spi.internal.Extensions;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StoreContext {
 
+    private final Extensions extensions = new Extensions();
     private final SchemaName schema;
     private final Statements statements;
     private final PooledConnectionRunner connectionRunner;
@@ -175,5 +177,9 @@ public final class StoreContext {
             row.next();
             return row.getString(1);
         }
+    }
+
+    public Extensions extensions() {
+        return extensions;
     }
 }

@@ -8,6 +8,7 @@ import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.Tenants;
+import dev.fanout.spi.internal.Extensions;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -15,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Reads a tenant's published events, one page per statement. */
-public final class PostgresTenantEventReader implements Tenants {
+public final class PostgresTenantEventReader implements Tenants, Extensions.Source {
 
     private final StoreContext storeContext;
 
@@ -51,5 +52,10 @@ public final class PostgresTenantEventReader implements Tenants {
             events.add(mapper.record().event().in(rows.getInt(incarnation)));
         }
         return events;
+    }
+
+    @Override
+    public Extensions extensions() {
+        return storeContext.extensions();
     }
 }

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Reads and unparks entities that are blocked for a queue instance. Owners write them through {@link EnqueueStatementCollector}. */
-record PostgresFilterBlockedEntities(StoreContext storeContext) implements Blocks, BoundedUnparking {
+public record PostgresFilterBlockedEntities(StoreContext storeContext) implements Blocks, BoundedUnparking {
 
     @Override
     public List<Block> of(String queue, int partition) {

@@ -42,12 +42,12 @@ final class Intercepted {
     /** The store, with every call of the part, such as its {@code Outbox}, going to the interceptor. */
     @SuppressWarnings("unchecked")
     static Store<MemoryTransaction> store(Store<MemoryTransaction> store, Class<?> part, Interceptor interceptor) {
-        return (Store<MemoryTransaction>) proxy(
-                Store.class,
-                store,
-                call -> call.method().getReturnType() == part
-                        ? proxy(part, call.proceed(), interceptor)
-                        : call.proceed());
+        return (Store<MemoryTransaction>) proxy(Store.class, store, call -> {
+            if (call.is("extension") && call.arguments()[0] == part) {
+                return store.extension(part).map(extension -> proxy(part, extension, interceptor));
+            }
+            return call.method().getReturnType() == part ? proxy(part, call.proceed(), interceptor) : call.proceed();
+        });
     }
 
     private static Object proxy(Class<?> type, Object target, Interceptor interceptor) {

@@ -151,7 +151,7 @@ class RateLimitStoreTest {
     void reservations_follow_each_other_whatever_the_clock_and_the_earlier_rate() {
         PostgresStore store = PostgresStore.of(pool);
         engines.add(Fanout.builder(store).build());
-        RateLimitRecords records = RateLimitRecords.of(store.distances()).orElseThrow();
+        RateLimitRecords records = RateLimitRecords.of(store).orElseThrow();
 
         assertThat(records.reserve(CHILD, HOURLY, 1)).isZero();
         assertThat(records.reserve(CHILD, HOURLY, 1)).isBetween(Duration.ofMinutes(55), Duration.ofHours(1));
