@@ -59,7 +59,24 @@ public enum Invariant {
     /** After faults stop, every committed event is settled at every child. */
     CONVERGENCE("when faults stop, every committed event is settled at every child"),
     /** Once all events are settled, every engine reports that it is healthy. */
-    HEALTH("once all events are settled, every engine reports that it is drained and healthy");
+    HEALTH("once all events are settled, every engine reports that it is drained and healthy"),
+    /** An accepted timer fires once, in due order and not early, or is cancelled or visibly dropped. */
+    TIMERS("an accepted timer fires once, in due order and not early, or is cancelled or visibly dropped"),
+    /** A scheduled retry happens when it is due, and not earlier. */
+    RETRIES("a scheduled retry happens when it is due, and not earlier"),
+    /** Deliveries neither exceed a rate limit nor stay far below it. */
+    RATE("deliveries neither exceed a rate limit nor stay far below it"),
+    /** Pruning keeps what the policy promises, and a rebuild is complete, refused or reported. */
+    HISTORY("pruning keeps what the policy promises, and a rebuild is complete, refused or reported"),
+    /** A subscriber receives every event in order or is notified of the gap, and its staleness is never too low. */
+    SUBSCRIPTIONS(
+            "a subscriber receives every event in order or is notified of the gap, and its staleness is never too low"),
+    /** An erased event is not delivered again, and each child that received it gets the tombstone. */
+    ERASURE("an erased event is not delivered again, and each child that received it gets the tombstone"),
+    /** An event that a running release accepts is delivered, or the status reports it. */
+    ROLLOUT("an event that a running release accepts is delivered, or the status reports it"),
+    /** Due work that makes no progress shows in the problem list. */
+    VISIBILITY("due work that makes no progress shows in the problem list");
 
     private final String sentence;
 

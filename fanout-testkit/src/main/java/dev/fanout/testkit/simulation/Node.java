@@ -62,11 +62,15 @@ final class Node {
         builder.filter(QueueWorkload.FLAKY_FILTER, event -> queueChild.passes(event, 0.05))
                 .instanceFilter(QueueWorkload.FLAKY_FILTER, config -> event -> queueChild.passes(event, 0.3));
         children.forEach(child -> builder.child(child.name(), spec -> spec(child, spec)));
+        context.workloads().forEach(workload -> workload.declare(this, builder));
     }
 
     private StreamSpec stream(StreamSpec spec, int lane) {
         StreamSpec sized = spec.partitions(context.options().partitions())
                 .lane(lane % context.options().lanes());
+        for (FeatureWorkload workload : context.workloads()) {
+            sized = workload.stream(this, sized);
+        }
         return context.options().has(Fault.RETENTION) ? sized.retention(Duration.ofSeconds(4)) : sized;
     }
 
@@ -83,13 +87,16 @@ final class Node {
         spec = child.fromBeginning() ? spec.fromBeginning() : spec;
         spec = child.evenOnly() ? spec.filter(Filter.type(Child.EVEN)) : spec;
         spec = child.latestOnly() ? spec.latestOnly() : spec;
+        for (FeatureWorkload workload : context.workloads()) {
+            spec = workload.child(this, child, spec);
+        }
         return child.concurrency() > 1 ? spec.concurrency(child.concurrency()) : spec;
     }
 
     private Settings settings(Duration lease) {
         Options options = context.options();
         boolean shortRetention = options.has(Fault.RETENTION);
-        return Settings.defaults()
+        Settings settings = Settings.defaults()
                 .retentionFloor(Duration.ofSeconds(1))
                 .reconcileInterval(shortRetention ? Duration.ofMillis(100) : Duration.ofSeconds(1))
                 .pollInterval(options.patient() ? Duration.ofHours(1) : Duration.ofSeconds(1))
@@ -105,6 +112,10 @@ final class Node {
                 .handlerTimeout(Duration.ofSeconds(5))
                 .attempts(3)
                 .undecidedFor(Duration.ofSeconds(10));
+        for (FeatureWorkload workload : context.workloads()) {
+            settings = workload.settings(settings);
+        }
+        return settings;
     }
 
     /** Returns the store without fault injection. */

@@ -104,11 +104,13 @@ public final class Simulation {
         rebuildWorkload.start();
         new RepartitionWorkload(context, cluster).start();
         new ConsumerWorkload(context, cluster).start();
+        context.workloads().forEach(workload -> workload.start(cluster));
         context.advance(options.chaos());
         context.throwIfViolated();
         converge(context, cluster, application, faultInjector, rebuildWorkload, queueWorkload);
         rebuildWorkload.check();
         RollupModel.check(context);
+        context.workloads().forEach(FeatureWorkload::check);
         queueWorkload.finish();
         cluster.close();
         context.throwIfViolated();
@@ -133,6 +135,7 @@ public final class Simulation {
         application.stop();
         cluster.heal();
         faultInjector.restoreChildren();
+        context.workloads().forEach(FeatureWorkload::stop);
         if (context.options().has(Use.REPARTITIONS)) {
             // a queue waits at a barrier for its saturated instances
             queueWorkload.liftDepthLimits();
@@ -146,6 +149,11 @@ public final class Simulation {
             context.violated(
                     Invariant.CONVERGENCE,
                     "rebuilds still running after " + TIME_LIMIT + ": " + rebuildWorkload.inProgress());
+        }
+        for (FeatureWorkload workload : context.workloads()) {
+            context.advanceUntil(() -> workload.unfinished().isEmpty(), TIME_LIMIT);
+            workload.unfinished()
+                    .ifPresent(work -> context.violated(Invariant.CONVERGENCE, "after " + TIME_LIMIT + ": " + work));
         }
         awaitDelivery(context, application);
         awaitHealth(context, cluster);

@@ -32,6 +32,7 @@ final class SimulationContext implements ViolationReporter {
     private final Trace trace = new Trace();
     private final Model model;
     private final QueueChecker queueChecker;
+    private final List<FeatureWorkload> workloads;
     private final ExternalStores externalStores = new ExternalStores();
     private final Map<Fault, Integer> faultCounts = new EnumMap<>(Fault.class);
     private final Map<String, Long> downUntil = new HashMap<>();
@@ -56,6 +57,11 @@ final class SimulationContext implements ViolationReporter {
         this.database = MemoryDatabase.create(clock);
         this.model = new Model(this, clock, trace, database);
         this.queueChecker = new QueueChecker(this, model, clock);
+        this.workloads = FeatureWorkload.selected(this);
+    }
+
+    List<FeatureWorkload> workloads() {
+        return workloads;
     }
 
     Options options() {

@@ -9,14 +9,17 @@ import dev.fanout.spi.Store;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.spi.ReadingStore;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -32,6 +35,13 @@ import org.slf4j.LoggerFactory;
 class SimulationTest {
 
     private static final Logger LOG = LoggerFactory.getLogger(SimulationTest.class);
+    /** The features that {@code -Dfanout.uses=TIMERS,REBUILDS} adds to every seed. */
+    private static final Set<Use> ADDED_USES = Arrays.stream(
+                    System.getProperty("fanout.uses", "").split(","))
+            .filter(name -> !name.isEmpty())
+            .map(Use::valueOf)
+            .collect(Collectors.toUnmodifiableSet());
+
     private static final long SEEDS = 200;
 
     /** Enough seeds to require that every kind of fault occurs regularly. */
@@ -102,7 +112,7 @@ class SimulationTest {
 
     private static Optional<Report> run(long seed, Map<Long, Throwable> failures) {
         try {
-            Report report = Simulation.seeded(seed).run();
+            Report report = Simulation.of(Options.drawn(seed).with(ADDED_USES)).run();
             assertThat(report.published()).as("seed %s", seed).isPositive();
             return Optional.of(report);
         } catch (AssertionError | IllegalStateException failure) {

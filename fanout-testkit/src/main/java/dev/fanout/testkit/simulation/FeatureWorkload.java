@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.simulation;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.FanoutBuilder;
+import dev.fanout.Settings;
+import dev.fanout.StreamSpec;
+import dev.fanout.testkit.memory.MemoryTransaction;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Exercises and checks one optional feature. A run has an instance for each {@link Use} that its seed selects. */
+interface FeatureWorkload {
+
+    /** Creates the workloads that the run's seed selects. */
+    static List<FeatureWorkload> selected(SimulationContext context) {
+        List<FeatureWorkload> workloads = new ArrayList<>();
+        for (Use use : context.options().uses()) {
+            switch (use) {
+                case TIMERS -> workloads.add(new TimerWorkload(context));
+                case RETRY_SCHEDULES -> workloads.add(new RetryScheduleWorkload(context));
+                case RATE_LIMITS -> workloads.add(new RateLimitWorkload(context));
+                case HISTORY_POLICIES -> workloads.add(new HistoryPolicyWorkload(context));
+                case SUBSCRIPTIONS -> workloads.add(new SubscriptionWorkload(context));
+                case ERASURES -> workloads.add(new ErasureWorkload(context));
+                case FILTER_ROLLOUTS -> workloads.add(new FilterRolloutWorkload(context));
+                case DELAY_ROLLOUTS -> workloads.add(new DelayRolloutWorkload(context));
+                default -> {}
+            }
+        }
+        return workloads;
+    }
+
+    /** Adds to a new node's declaration. The node has no engine yet. */
+    default void declare(Node node, FanoutBuilder<MemoryTransaction> builder) {}
+
+    /** Changes a new node's declaration of a stream. */
+    default StreamSpec stream(Node node, StreamSpec spec) {
+        return spec;
+    }
+
+    /** Changes a new node's declaration of a child. */
+    default ChildSpec<MemoryTransaction> child(Node node, Child child, ChildSpec<MemoryTransaction> spec) {
+        return spec;
+    }
+
+    /** Changes a new node's settings. */
+    default Settings settings(Settings settings) {
+        return settings;
+    }
+
+    /** Schedules the workload, after the first nodes have started. */
+    default void start(Cluster cluster) {}
+
+    /** Ends the workload, after the faults have stopped and the missing nodes have been replaced. */
+    default void stop() {}
+
+    /** Describes the work that must still end before the run converges. Called after every task, so keep it cheap. */
+    default Optional<String> unfinished() {
+        return Optional.empty();
+    }
+
+    /** Checks the final state, before the nodes close. */
+    default void check() {}
+}
