@@ -2,6 +2,7 @@
 package dev.fanout.testkit.simulation.broken;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,7 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Checks that the simulator detects an engine that breaks a central invariant. */
+/** Checks that the simulator detects an engine that breaks a central invariant. {@code -Dfanout.mutant=NAME} runs one. */
 class BrokenEnginesTest {
 
     private static final Logger LOG = LoggerFactory.getLogger(BrokenEnginesTest.class);
@@ -39,6 +40,7 @@ class BrokenEnginesTest {
     @ParameterizedTest
     @EnumSource
     void the_simulator_detects_the_mutant(BrokenEngine engine) throws ReflectiveOperationException {
+        assumeTrue(engine.name().matches(System.getProperty("fanout.mutant", ".*")));
         Change change = engine.change();
         LongFunction<Optional<String>> mutant = load(Recompiled.with(change));
 
