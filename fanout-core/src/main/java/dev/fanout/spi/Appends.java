@@ -207,4 +207,15 @@ public interface Appends<T> {
          */
         R in(T tx) throws Exception;
     }
+
+    /**
+     * Supports the default of {@link Store#extension}, for a decorator of the store that does not forward that method.
+     *
+     * @param <E> the interface
+     * @param type the interface's class
+     * @return the extension of the store to which these operations belong; empty by default
+     */
+    default <E> Optional<E> extension(Class<E> type) {
+        return Optional.empty();
+    }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spi;
 
-import dev.fanout.spi.internal.Extensions;
 import java.util.Optional;
 
 /**
@@ -196,7 +195,11 @@ public interface Store<T> extends AutoCloseable {
      * @return the implementation, or empty if the store lacks the feature
      */
     default <E> Optional<E> extension(Class<E> type) {
-        return Extensions.behind(this, type);
+        try {
+            return appends().extension(type).or(() -> tenants().extension(type));
+        } catch (UnsupportedOperationException partialStore) {
+            return Optional.empty();
+        }
     }
 
     /**

@@ -78,6 +78,11 @@ public final class FaultyStore<T> extends ForwardingStore<T> {
     }
 
     @Override
+    public void resetProjection(Appends.Work<T, ?> reset) throws Exception {
+        store.resetProjection(reset);
+    }
+
+    @Override
     public Appends<T> appends() {
         return store.appends();
     }
@@ -181,6 +186,13 @@ public final class FaultyStore<T> extends ForwardingStore<T> {
         public void appended(int lane) {
             if (!losing) {
                 listener.appended(lane);
+            }
+        }
+
+        @Override
+        public void appended(int lane, long transaction) {
+            if (!losing) {
+                listener.appended(lane, transaction);
             }
         }
 

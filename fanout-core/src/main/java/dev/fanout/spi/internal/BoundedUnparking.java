@@ -6,7 +6,7 @@ import dev.fanout.spi.Blocks;
 import java.time.Instant;
 import java.util.Optional;
 
-/** Unparks only what an operator has seen of a queue instance. A store's {@link Blocks} implement it. */
+/** Unparks only what an operator has seen of a queue instance. */
 public interface BoundedUnparking {
 
     /**

@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Lets a deploy change a child's delay. A store's {@link dev.fanout.spi.Attachments} implements it. */
+/** Lets a deploy change a child's delay. */
 public interface DeclaredDelays {
 
     /**

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spi.internal;
 
-import dev.fanout.spi.Erasures;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Store;
 import java.util.Collection;
@@ -9,7 +8,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Reads which children and queue instances may hold data of erased entities. A store's {@link Erasures} implements it.
+ * Reads which children and queue instances may hold data of erased entities.
  * Each result is keyed by entity number. If it lacks an entity, the engine delivers the entity's tombstones everywhere.
  */
 public interface ErasureEvidence {

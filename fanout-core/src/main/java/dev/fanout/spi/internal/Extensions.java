@@ -14,29 +14,11 @@ public final class Extensions {
 
     private final Map<Class<?>, Object> byType = new ConcurrentHashMap<>();
 
-    /** A part of a store that leads back to the store's registry. */
-    public interface Source {
-        Extensions extensions();
-    }
-
     public <E> void register(Class<E> type, E implementation) {
         byType.put(type, implementation);
     }
 
     public <E> Optional<E> find(Class<E> type) {
         return Optional.ofNullable(type.cast(byType.get(type)));
-    }
-
-    /**
-     * Finds an extension behind a decorator that does not override {@link Store#extension}. The compiler does not
-     * require that override, so the decorator would otherwise turn off timers, rate limits and the rollout guards.
-     */
-    public static <E> Optional<E> behind(Store<?> decorator, Class<E> type) {
-        try {
-            Object part = decorator.appends() instanceof Source appends ? appends : decorator.tenants();
-            return part instanceof Source source ? source.extensions().find(type) : Optional.empty();
-        } catch (UnsupportedOperationException partialStore) {
-            return Optional.empty();
-        }
     }
 }

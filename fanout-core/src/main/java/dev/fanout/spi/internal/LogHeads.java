@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Supports readers that keep their position in memory. A store's {@link dev.fanout.spi.Log} implements it. Both
+ * Supports readers that keep their position in memory. Both
  * operations need only the appender role.
  */
 public interface LogHeads {

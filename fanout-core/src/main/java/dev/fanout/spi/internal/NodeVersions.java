@@ -3,7 +3,7 @@ package dev.fanout.spi.internal;
 
 import java.util.Map;
 
-/** Reads which release each node runs. The {@link dev.fanout.spi.Leases} of a store that has migrations implement it. */
+/** Reads which release each node runs. */
 public interface NodeVersions {
 
     /** Returns the last migration that each node knows, by node number. */

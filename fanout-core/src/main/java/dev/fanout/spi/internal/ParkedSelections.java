@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Searches and selects parked entities for operators. A store's {@link Parked} implements it. */
+/** Searches and selects parked entities for operators. */
 public interface ParkedSelections {
 
     /** A bound that excludes nothing, and that every store can represent. */

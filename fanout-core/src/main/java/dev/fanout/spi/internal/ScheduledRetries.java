@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Requeues what is due under a retry schedule. A store's {@link dev.fanout.spi.Parked} implements it.
+ * Requeues what is due under a retry schedule.
  *
  * <p>A row that was retried n times is due once its last failure is as old as interval n, or the last interval, by the
  * database's clock. Each method counts the retry atomically, so nodes may call it concurrently.

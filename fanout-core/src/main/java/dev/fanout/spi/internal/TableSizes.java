@@ -4,7 +4,7 @@ package dev.fanout.spi.internal;
 import dev.fanout.Inspector.TableSize;
 import java.util.List;
 
-/** Measures disk use. The {@link dev.fanout.spi.Distances} of a store that has tables implements it. */
+/** Measures disk use. */
 public interface TableSizes {
 
     /** Reads each table's size, and its growth since the oldest sample, largest table first. */

@@ -5,14 +5,13 @@ import dev.fanout.Entity;
 import dev.fanout.EntityRef;
 import dev.fanout.spi.Appends;
 import dev.fanout.spi.Layout;
-import dev.fanout.spi.internal.Extensions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
 /** Implements {@link Appends} in memory. */
-final class MemoryAppends implements Appends<MemoryTransaction>, Extensions.Source {
+final class MemoryAppends implements Appends<MemoryTransaction> {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -40,8 +39,8 @@ final class MemoryAppends implements Appends<MemoryTransaction>, Extensions.Sour
     }
 
     @Override
-    public Extensions extensions() {
-        return storeConfig.extensions();
+    public <E> Optional<E> extension(Class<E> type) {
+        return storeConfig.extensions().find(type);
     }
 
     private void wake(MemoryTransaction tx, List<EntityAppend> batch, List<Result> results) {

@@ -3,11 +3,11 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.Event;
 import dev.fanout.spi.Tenants;
-import dev.fanout.spi.internal.Extensions;
 import java.util.List;
+import java.util.Optional;
 
 /** Implements {@link Tenants} in memory. */
-final class MemoryTenants implements Tenants, Extensions.Source {
+final class MemoryTenants implements Tenants {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -30,7 +30,7 @@ final class MemoryTenants implements Tenants, Extensions.Source {
     }
 
     @Override
-    public Extensions extensions() {
-        return storeConfig.extensions();
+    public <E> Optional<E> extension(Class<E> type) {
+        return storeConfig.extensions().find(type);
     }
 }

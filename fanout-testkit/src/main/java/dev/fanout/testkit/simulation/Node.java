@@ -22,6 +22,7 @@ final class Node {
     private final VirtualProcess process;
     private final MemoryStore raw;
     private final RecordingStore recordingStore;
+    private final UnreliableStore engineStore;
     private final Connection connection;
     private final UnreliableWakes wakes;
     private final List<Child> children;
@@ -41,8 +42,8 @@ final class Node {
         this.recordingStore = new RecordingStore(storeDecorator.apply(raw), context.model(), context::now);
         this.connection = new Connection(context, process);
         this.wakes = new UnreliableWakes(context, process, raw);
-        FanoutBuilder<MemoryTransaction> builder = Fanout.builder(
-                        new UnreliableStore(recordingStore, connection, wakes, context.queueChecker()))
+        this.engineStore = new UnreliableStore(recordingStore, connection, wakes, context.queueChecker());
+        FanoutBuilder<MemoryTransaction> builder = Fanout.builder(engineStore)
                 .nodeName(name)
                 .codec(new IntegerCodec())
                 .settings(settings(lease));
@@ -121,6 +122,11 @@ final class Node {
     /** Returns the store without fault injection. */
     Store<MemoryTransaction> store() {
         return raw;
+    }
+
+    /** Returns the store that the engine uses, with fault injection. */
+    Store<MemoryTransaction> engineStore() {
+        return engineStore;
     }
 
     VirtualProcess process() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
+import dev.fanout.Children.ParkedCause;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
 import dev.fanout.spi.Layout;
@@ -9,6 +10,7 @@ import dev.fanout.spi.Parked;
 import dev.fanout.spi.Parked.Request;
 import dev.fanout.spi.Parked.Wish;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Records discard requests, so that the model knows which events may be discarded. */
@@ -49,5 +51,32 @@ final class RecordingParked implements Parked {
     @Override
     public List<ParkedEntity> list(Layout.Attachment attachment, int limit) {
         return parked.list(attachment, limit);
+    }
+
+    @Override
+    public List<LogRecord> eventsBefore(
+            Layout.Attachment attachment, long entityNo, long version, int limit, long bytes) {
+        return parked.eventsBefore(attachment, entityNo, version, limit, bytes);
+    }
+
+    @Override
+    public List<Map.Entry<Position, ParkedEntity>> page(
+            Layout.Attachment attachment, Optional<String> cause, Position after, int limit) {
+        return parked.page(attachment, cause, after, limit);
+    }
+
+    @Override
+    public Optional<ParkedEntity> find(Layout.Attachment attachment, EntityRef entity) {
+        return parked.find(attachment, entity);
+    }
+
+    @Override
+    public List<ParkedCause> causes(Layout.Attachment attachment, int limit) {
+        return parked.causes(attachment, limit);
+    }
+
+    @Override
+    public long requestByCause(Layout.Attachment attachment, String cause, Wish action) {
+        return parked.requestByCause(attachment, cause, action);
     }
 }

@@ -104,6 +104,11 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
     }
 
     @Override
+    public void resetProjection(Appends.Work<MemoryTransaction, ?> reset) throws Exception {
+        store.resetProjection(reset);
+    }
+
+    @Override
     public Appends<MemoryTransaction> appends() {
         return store.appends();
     }
@@ -204,6 +209,11 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
         @Override
         public Cursor cursor(Layout.Attachment attachment, int partition) {
             return cursors.cursor(attachment, partition);
+        }
+
+        @Override
+        public Duration patience(MemoryTransaction tx) {
+            return cursors.patience(tx);
         }
 
         @Override

@@ -46,6 +46,11 @@ final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
     }
 
     @Override
+    public void resetProjection(Appends.Work<MemoryTransaction, ?> reset) throws Exception {
+        store.resetProjection(reset);
+    }
+
+    @Override
     public Appends<MemoryTransaction> appends() {
         return store.appends();
     }

@@ -69,6 +69,11 @@ public final class ReadingStore<T> extends ForwardingStore<T> {
     }
 
     @Override
+    public void resetProjection(Appends.Work<T, ?> reset) throws Exception {
+        store.resetProjection(reset);
+    }
+
+    @Override
     public Appends<T> appends() {
         return store.appends();
     }

@@ -13,7 +13,6 @@ import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.topology.LayoutRegistry;
 import dev.fanout.spi.Appends;
 import dev.fanout.spi.Layout;
-import dev.fanout.spi.internal.Extensions;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -32,7 +31,7 @@ import java.util.Set;
  * <p>A failed statement aborts the application's transaction. This class therefore validates what it can before sending
  * anything, and the statements return conflicts and duplicates as values instead of errors.
  */
-public final class PostgresAppends implements Appends<Connection>, Extensions.Source {
+public final class PostgresAppends implements Appends<Connection> {
 
     private final StoreContext storeContext;
     private final LayoutRegistry layoutRegistry;
@@ -68,8 +67,8 @@ public final class PostgresAppends implements Appends<Connection>, Extensions.So
     }
 
     @Override
-    public Extensions extensions() {
-        return storeContext.extensions();
+    public <E> Optional<E> extension(Class<E> type) {
+        return storeContext.extensions().find(type);
     }
 
     /** Refuses a connection that has no writable transaction in the database that the engine serves. */

@@ -8,15 +8,15 @@ import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.Tenants;
-import dev.fanout.spi.internal.Extensions;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Reads a tenant's published events, one page per statement. */
-public final class PostgresTenantEventReader implements Tenants, Extensions.Source {
+public final class PostgresTenantEventReader implements Tenants {
 
     private final StoreContext storeContext;
 
@@ -55,7 +55,7 @@ public final class PostgresTenantEventReader implements Tenants, Extensions.Sour
     }
 
     @Override
-    public Extensions extensions() {
-        return storeContext.extensions();
+    public <E> Optional<E> extension(Class<E> type) {
+        return storeContext.extensions().find(type);
     }
 }
