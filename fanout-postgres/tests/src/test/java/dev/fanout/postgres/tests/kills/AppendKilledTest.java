@@ -30,7 +30,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Property P1 by its negation: the process or the server is killed between any two statements of an append. */
-@Tag("long")
 class AppendKilledTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -61,7 +60,7 @@ class AppendKilledTest {
 
     private static void assertDelivered() {
         Diary diary = new Diary();
-        Fanout<Connection> fanout = Engines.started(database.dataSource(), diary);
+        Fanout<Connection> fanout = Engines.started(database.pool(4), diary);
         new Books(database).awaitDrained();
         fanout.close();
         diary.assertToldOnceInOrder();
@@ -77,6 +76,7 @@ class AppendKilledTest {
 
     @ParameterizedTest
     @MethodSource("stages")
+    @Tag("long")
     void the_process_is_killed_within_an_append(AppendStage stage, String form) throws Exception {
         asset = "process-" + stage + form;
         try (StandStill still = stage.standStill(database);
@@ -118,6 +118,7 @@ class AppendKilledTest {
 
     @ParameterizedTest
     @MethodSource("stages")
+    @Tag("long")
     void the_server_is_killed_within_an_append(AppendStage stage, String form) throws Exception {
         asset = "server-" + stage + form;
         try (StandStill still = stage.standStill(database)) {
@@ -132,6 +133,7 @@ class AppendKilledTest {
     }
 
     @Test
+    @Tag("long")
     void the_server_is_killed_between_append_and_commit() throws Exception {
         asset = "server-uncommitted";
         CountDownLatch killed = new CountDownLatch(1);
@@ -151,6 +153,7 @@ class AppendKilledTest {
     }
 
     @Test
+    @Tag("long")
     void the_server_is_killed_after_an_acknowledged_commit() throws Exception {
         asset = "server-committed";
         AppenderProcess.write(source(), asset, () -> {});
@@ -161,6 +164,7 @@ class AppendKilledTest {
     }
 
     @Test
+    @Tag("long")
     void a_write_by_hand_without_a_transaction_is_caught_by_the_same_look() throws Exception {
         asset = "by-hand";
         try (StandStill still = AppendStage.AFTER_THE_EVENT.standStill(database)) {

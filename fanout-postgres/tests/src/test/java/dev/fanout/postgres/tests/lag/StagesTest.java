@@ -30,7 +30,6 @@ import org.junit.jupiter.api.Test;
  * in turn, and the number that belongs to it tells, by itself.
  */
 @FanoutTest
-@Tag("long")
 class StagesTest {
 
     private final TestDatabase database;
@@ -68,6 +67,7 @@ class StagesTest {
     }
 
     @Test
+    @Tag("long")
     void while_all_stages_work_the_terms_add_up_to_the_time_from_append_to_effect() {
         long begun = System.nanoTime();
         awaitApplied(append());
@@ -81,6 +81,7 @@ class StagesTest {
 
     /** With nothing to publish, only its silence tells. */
     @Test
+    @Tag("long")
     void a_stopped_relay_tells_in_its_lane_though_nothing_waits() throws Exception {
         store.stopRelay().await();
         awaitStuck("lane/0");
@@ -95,6 +96,7 @@ class StagesTest {
     }
 
     @Test
+    @Tag("long")
     void a_stopped_relay_tells_how_much_waits() throws Exception {
         store.stopRelay().await();
         append();
@@ -110,6 +112,7 @@ class StagesTest {
     }
 
     @Test
+    @Tag("long")
     void a_stopped_cursor_tells_in_its_partition() {
         fanout.children().pause("search");
         // a cursor that is on its way still takes what comes

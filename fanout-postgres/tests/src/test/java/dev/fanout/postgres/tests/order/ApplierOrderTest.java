@@ -35,7 +35,6 @@ import org.junit.jupiter.api.Test;
  * versions of an entity in order. {@code LostCommitTest} has the path of a publication that a crash takes back.
  */
 @FanoutTest
-@Tag("long")
 class ApplierOrderTest {
 
     private final TestDatabase database;
@@ -108,6 +107,7 @@ class ApplierOrderTest {
     }
 
     @Test
+    @Tag("long")
     void a_stale_owner_that_goes_on_with_its_slab_inverts_nothing() throws Exception {
         Gatekeeper stands = new Gatekeeper("x");
         try (TcpProxy network = TcpProxy.inFrontOf(database.jdbcUrl());
@@ -136,6 +136,7 @@ class ApplierOrderTest {
     }
 
     @Test
+    @Tag("long")
     void a_handler_that_takes_longer_than_a_lease_keeps_its_place() throws Exception {
         Gatekeeper stands = new Gatekeeper("x");
         try (Fanout<Connection> slow = appliers.engine(pool, new Ears(), stands)) {
@@ -163,6 +164,7 @@ class ApplierOrderTest {
     }
 
     @Test
+    @Tag("long")
     void what_is_parked_and_asked_for_again_comes_before_what_was_appended_meanwhile() throws Exception {
         AtomicBoolean broken = new AtomicBoolean(true);
         Door door = (child, event) ->
