@@ -48,7 +48,7 @@ class BrokerRecipeTest {
     @Test
     void an_outage_parks_nothing_and_a_refused_event_parks_only_its_entity(TestDatabase database) throws Exception {
         Client client = new Client();
-        FanoutBuilder<Connection> fanout = Fanout.builder(PostgresStore.of(database.dataSource()))
+        FanoutBuilder<Connection> fanout = Fanout.builder(PostgresStore.of(database.pool(6)))
                 .settings(Settings.defaults()
                         .retryBackoff(Duration.ofMillis(20))
                         .retryBackoffCap(Duration.ofMillis(50))

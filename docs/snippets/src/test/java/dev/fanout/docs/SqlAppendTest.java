@@ -127,7 +127,7 @@ class SqlAppendTest {
 
     /** Creates the page's table and trigger, with three rows that have no events. */
     private static void createTableWithOlderRows(TestDatabase database) throws IOException {
-        Fanout.builder(PostgresStore.of(database.dataSource())).stream("assets", s -> s.entities("asset"))
+        Fanout.builder(PostgresStore.of(database.pool(6))).stream("assets", s -> s.entities("asset"))
                 .build()
                 .close();
         database.execute(examples().get(1));

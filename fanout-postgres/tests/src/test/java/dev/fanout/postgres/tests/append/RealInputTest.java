@@ -64,7 +64,7 @@ class RealInputTest {
     }
 
     private FanoutBuilder<Connection> builder() {
-        return Fanout.builder(PostgresStore.of(database.dataSource())).stream(
+        return Fanout.builder(PostgresStore.of(database.pool(6))).stream(
                         "all", stream -> stream.entities("asset").entities(NAMES.toArray(String[]::new)))
                 .child(
                         "copy",

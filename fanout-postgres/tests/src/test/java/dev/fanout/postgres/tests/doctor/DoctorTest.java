@@ -93,7 +93,7 @@ class DoctorTest {
 
     @Test
     void a_running_engine_has_no_findings_when_idle_loaded_or_paused() {
-        try (Fanout<Connection> fanout = Engines.started(database.dataSource(), new Diary())) {
+        try (Fanout<Connection> fanout = Engines.started(database.pool(4), new Diary())) {
             assertThat(doctor.examine()).isEmpty();
             AtomicBoolean running = new AtomicBoolean(true);
             CompletableFuture<Void> load = CompletableFuture.runAsync(
@@ -165,7 +165,11 @@ class DoctorTest {
                         tuple(Check.RETENTION, Severity.UNKNOWN),
                         tuple(Check.DOCUMENTS, Severity.UNKNOWN));
         findings.forEach(this::apply);
-        try (Fanout<Connection> fanout = Engines.started(source, new Diary())) {
+        HikariDataSource pool = new HikariDataSource();
+        pool.setDataSource(source);
+        pool.setMaximumPoolSize(2);
+        try (pool;
+                Fanout<Connection> fanout = Engines.started(pool, new Diary())) {
             Engines.append(fanout, "a");
             assertThat(doctor(source).examine()).isEmpty();
         }
@@ -469,7 +473,7 @@ class DoctorTest {
     }
 
     private Fanout<Connection> unstarted() {
-        return Engines.on(database.dataSource())
+        return Engines.on(database.pool(4))
                 .child(Engines.CHILD, child -> child.of(Engines.STREAM).projection(new Diary()))
                 .build();
     }

@@ -103,7 +103,7 @@ class UndeclaredChildrenTest {
     }
 
     private FanoutBuilder<Connection> withoutChildren() {
-        return Fanout.builder(PostgresStore.of(database.dataSource()))
+        return Fanout.builder(PostgresStore.of(database.pool(6)))
                 .settings(Settings.defaults()
                         .heartbeatInterval(Duration.ofMillis(200))
                         .leaseLength(LEASE))

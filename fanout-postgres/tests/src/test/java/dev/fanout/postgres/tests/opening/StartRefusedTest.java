@@ -34,7 +34,7 @@ class StartRefusedTest {
 
     @BeforeEach
     void fresh() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     @Test
@@ -119,6 +119,7 @@ class StartRefusedTest {
 
     @Test
     void an_absent_schema_is_refused_where_nothing_may_be_migrated() {
+        database.execute("drop schema fanout cascade");
         assertThatThrownBy(() -> {
                     try (PostgresStore store = PostgresStore.builder(database.dataSource())
                             .migration(MigrationMode.VALIDATE)
@@ -146,6 +147,7 @@ class StartRefusedTest {
 
     @Test
     void a_session_that_can_not_write_is_refused() {
+        database.execute("drop schema fanout cascade");
         PGSimpleDataSource readOnly = new PGSimpleDataSource();
         readOnly.setUrl(database.jdbcUrl());
         readOnly.setUser(database.user());
@@ -185,6 +187,7 @@ class StartRefusedTest {
 
     @Test
     void a_role_that_may_not_create_the_schema_is_refused() {
+        database.execute("drop schema fanout cascade");
         String role = "stranger_" + database.name();
         database.execute("create role \"" + role + "\" login password 'x'");
         try {

@@ -102,7 +102,7 @@ class RequestedRebuildTest {
     }
 
     private Fanout<Connection> tool() {
-        return Fanout.builder(PostgresStore.of(database.dataSource())).build();
+        return Fanout.builder(PostgresStore.of(database.pool(6))).build();
     }
 
     private Fanout<Connection> node() {
@@ -117,7 +117,7 @@ class RequestedRebuildTest {
                 resets.incrementAndGet();
             }
         };
-        return Engines.on(database.dataSource())
+        return Engines.on(database.pool(6))
                 .child(CHILD, child -> child.of(Engines.STREAM).projection(projection))
                 .build();
     }
