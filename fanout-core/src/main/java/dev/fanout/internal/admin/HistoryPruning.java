@@ -2,12 +2,15 @@
 package dev.fanout.internal.admin;
 
 import dev.fanout.HistoryNeededException;
+import dev.fanout.Rebuild;
 import dev.fanout.StreamSpec;
 import dev.fanout.internal.retention.HistoryDependents;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.History;
 import dev.fanout.spi.History.Pruned;
+import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.IncompleteRebuilds;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Set;
@@ -42,6 +45,7 @@ public final class HistoryPruning {
         long removed = 0;
         Pruned batch = history.prune(before, 0, BATCH_SIZE);
         while (batch.events() > 0) {
+            reportRunningRebuilds(needing);
             removed += batch.events();
             batch = history.prune(before, batch.last(), BATCH_SIZE);
         }
@@ -55,5 +59,16 @@ public final class HistoryPruning {
                     needing);
         }
         return removed;
+    }
+
+    /** A rebuild checks for pruned history only when it starts. */
+    private void reportRunningRebuilds(Set<String> needing) {
+        for (Rebuilding rebuild : store.leases().survey().layout().rebuilds()) {
+            if (needing.contains(rebuild.child())
+                    && rebuild.form() != Rebuild.Form.DRILL
+                    && rebuild.state() == Rebuild.State.FILLING) {
+                IncompleteRebuilds.report(store, rebuild, "its history was pruned by force during the rebuild");
+            }
+        }
     }
 }

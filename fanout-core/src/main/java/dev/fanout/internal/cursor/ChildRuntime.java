@@ -99,6 +99,23 @@ public record ChildRuntime<T>(
                 deliveryContext);
     }
 
+    /** Returns a runtime that calls a wrapper of the projection. */
+    public ChildRuntime<T> calling(ChildSpec<T> wrapper) {
+        return new ChildRuntime<>(
+                spec,
+                childFilter,
+                pathFilter,
+                rejectionGuard,
+                upcasters,
+                childHealth,
+                forwardingTarget,
+                queueDeliveryFactory,
+                incarnation,
+                wrapper,
+                wrapper,
+                deliveryContext);
+    }
+
     boolean latestOnly() {
         return spec.isLatestOnly();
     }

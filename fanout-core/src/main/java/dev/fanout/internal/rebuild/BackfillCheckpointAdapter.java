@@ -3,6 +3,7 @@ package dev.fanout.internal.rebuild;
 
 import dev.fanout.EntityRef;
 import dev.fanout.spi.Cursors;
+import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.Layout.Attachment;
 import java.time.Duration;
 import java.util.Collection;
@@ -22,14 +23,16 @@ final class BackfillCheckpointAdapter<T> implements Cursors<T> {
 
     private final Cursors<T> cursors;
     private final ResumableHistoryLogAdapter reader;
+    private final CompactionCheck compactionCheck;
 
     private @Nullable Cursor stored;
     private Cursor at = Cursor.START;
     private long applied;
 
-    BackfillCheckpointAdapter(Cursors<T> cursors, ResumableHistoryLogAdapter reader) {
+    BackfillCheckpointAdapter(Cursors<T> cursors, ResumableHistoryLogAdapter reader, CompactionCheck compactionCheck) {
         this.cursors = cursors;
         this.reader = reader;
+        this.compactionCheck = compactionCheck;
     }
 
     /** Returns the number of events applied since the last call. */
@@ -89,6 +92,7 @@ final class BackfillCheckpointAdapter<T> implements Cursors<T> {
 
     @Override
     public void advance(Advance step) {
+        compactionCheck.report();
         Advance written = written(step);
         cursors.advance(written);
         committed(step, written);
@@ -96,9 +100,14 @@ final class BackfillCheckpointAdapter<T> implements Cursors<T> {
 
     @Override
     public boolean advance(String child, Delivery<T> delivery) throws Exception {
+        compactionCheck.report();
         Advance[] steps = new Advance[2];
         boolean committed = cursors.advance(child, tx -> {
             Advance step = delivery.in(tx);
+            if (step != null && compactionCheck.hasUnreportedFinding()) {
+                // The pool may have no second connection, so roll back. The next attempt reports first.
+                throw new ForgottenException("the report of an incomplete rebuild is not stored yet");
+            }
             steps[0] = step;
             steps[1] = step == null ? null : written(step);
             return steps[1];

@@ -49,6 +49,7 @@ public final class PartitionBackfill<T> {
     private final LeaseGuard leaseGuard;
     private final ResumableHistoryLogAdapter reader;
     private final BackfillCheckpointAdapter<T> cursors;
+    private final CompactionCheck compactionCheck;
     private final LogCache logCache;
     private final CursorWorker<T> worker;
     private final ErasureEvidence erasureEvidence;
@@ -92,21 +93,24 @@ public final class PartitionBackfill<T> {
         this.partition = backfillTarget.partition().partition();
         this.history = store.history();
         this.leaseGuard = cursorContext.leaseGuard();
+        this.compactionCheck =
+                new CompactionCheck(store, backfillTarget, childRuntime.childFilter(), childRuntime.upcasters());
         this.reader = new ResumableHistoryLogAdapter(
                 history,
                 rebuild,
                 partition,
                 backfillTarget.stream(),
                 backfillTarget.own(),
-                backfillCutoff(backfillTarget, store));
-        this.cursors = new BackfillCheckpointAdapter<>(store.cursors(), reader);
+                backfillCutoff(backfillTarget, store),
+                compactionCheck);
+        this.cursors = new BackfillCheckpointAdapter<>(store.cursors(), reader, compactionCheck);
         this.logCache = new LogCache(cursorContext.settings());
         this.worker = new CursorWorker<>(
                 lease,
                 backfillTarget.attachment(),
                 backfillTarget.partition(),
                 CursorStoreAccess.of(store).paged(reader, cursors),
-                childRuntime,
+                childRuntime.calling(ObservedProjection.wrap(childRuntime.intercepted(), compactionCheck::onOutcome)),
                 cursorContext.with(logCache, withFastRetries(cursorContext.settings())),
                 () -> {});
     }
@@ -149,6 +153,7 @@ public final class PartitionBackfill<T> {
             reader.replaceErased(erasureEvidence, log);
             seenErasures = knownErasures;
         }
+
         // The cached end of the log does not apply here: a page may be empty for this child although more follow.
         logCache.clear();
         NextStep nextStep = worker.step();

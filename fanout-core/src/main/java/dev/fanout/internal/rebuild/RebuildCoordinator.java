@@ -276,6 +276,8 @@ public final class RebuildCoordinator implements Worker {
         listener.rebuilding(end);
         if (end.parked() > 0) {
             LOG.warn("rebuilt {}: fix the parked entities and requeue them", end);
+        } else if (end.cause().isPresent() && end.form() != Rebuild.Form.DRILL) {
+            LOG.warn("rebuilt {}", end);
         } else if (end.cause().isPresent()) {
             LOG.warn("the drill of {} found a difference: rebuild it", end);
         } else {

@@ -35,6 +35,7 @@ import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.IncompleteRebuilds;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
@@ -203,6 +204,7 @@ public record RebuildWorkerFactory<T>(
                 resetServing();
                 return true;
             });
+            IncompleteRebuilds.resolve(store, child.name(), rebuild.generation());
         }
 
         private void resetServing() throws Exception {
@@ -260,6 +262,7 @@ public record RebuildWorkerFactory<T>(
                         dropped,
                         child.name());
             }
+            IncompleteRebuilds.resolve(store, child.name(), dropped);
         }
 
         @Override

@@ -45,6 +45,7 @@ final class ResumableHistoryLogAdapter implements Log {
     private final int stream;
     private final Predicate<EntityRef> own;
     private final BackfillCutoff backfillCutoff;
+    private final CompactionCheck compactionCheck;
 
     /** The entities with unread events. The first may be partly read. */
     private final Deque<Numbered> entities = new ArrayDeque<>();
@@ -76,13 +77,15 @@ final class ResumableHistoryLogAdapter implements Log {
             int partition,
             int stream,
             Predicate<EntityRef> own,
-            BackfillCutoff backfillCutoff) {
+            BackfillCutoff backfillCutoff,
+            CompactionCheck compactionCheck) {
         this.history = history;
         this.rebuild = rebuild;
         this.partition = partition;
         this.stream = stream;
         this.own = own;
         this.backfillCutoff = backfillCutoff;
+        this.compactionCheck = compactionCheck;
     }
 
     /**
@@ -94,6 +97,7 @@ final class ResumableHistoryLogAdapter implements Log {
         place = history.place(rebuild, partition);
         unstored = false;
         backfillCutoff.begin(cursor);
+        compactionCheck.restart();
         boolean whole = place.version() == ALL;
         namesUpTo = whole ? place.entity() : place.entity() - 1;
         after = whole ? 0 : place.version();
@@ -152,6 +156,7 @@ final class ResumableHistoryLogAdapter implements Log {
         if (next == null || position < begin + page.size()) {
             return;
         }
+        compactionCheck.onPageSettled();
         place = new Place(
                 next.step(),
                 next.entity(),
@@ -180,6 +185,10 @@ final class ResumableHistoryLogAdapter implements Log {
 
     /** MUST leave the state unchanged if a read fails, because the cursor retries with a smaller batch. */
     private void next(int limit, long bytes) {
+        if (behind != null) {
+            // The last step failed before it could record the page as settled.
+            compactionCheck.onPageSettled();
+        }
         if (entities.isEmpty()) {
             readNames();
         }
@@ -192,9 +201,11 @@ final class ResumableHistoryLogAdapter implements Log {
         List<Long> numbers = some.stream().map(Numbered::no).toList();
         Page read = history.read(numbers, after, stream, limit, bytes);
         backfillCutoff.scan(numbers);
-        setPage(read.records().stream()
+        List<LogRecord> backfilled = read.records().stream()
                 .filter(record -> !backfillCutoff.has(record))
-                .toList());
+                .toList();
+        compactionCheck.onPage(read.records(), backfilled);
+        setPage(backfilled);
         long last = read.more() ? read.entity() : some.get(some.size() - 1).no();
         boolean goesOn = read.more() && !isLeftToCursor(last, read);
         long unread = read.more() && !goesOn ? unread(some, read) : 0;

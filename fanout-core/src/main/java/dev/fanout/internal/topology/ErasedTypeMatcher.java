@@ -25,16 +25,23 @@ public final class ErasedTypeMatcher {
 
     public ErasedTypeMatcher(Event tombstone, ErasedTypes erased, Upcasters upcasters) {
         for (String type : erased.names()) {
-            // Filters see upcast events. A type's name can be reused, so its oldest and newest revision may differ.
             types.add(type);
-            types.add(upcasters.finalType(ofType(tombstone, type, 1)));
-            types.add(upcasters.finalType(ofType(tombstone, type, Short.MAX_VALUE)));
+            types.addAll(finalTypes(tombstone, type, upcasters));
         }
         if (!erased.complete()) {
             firstSegments.add("");
             firstSegments.add(firstSegment(tombstone.type()));
             types.forEach(type -> firstSegments.add(firstSegment(type)));
         }
+    }
+
+    /**
+     * Returns the types under which filters see a stored type, given any event of the entity. A type's name can be reused,
+     * so its oldest and newest revision may differ.
+     */
+    public static List<String> finalTypes(Event any, String type, Upcasters upcasters) {
+        return List.of(
+                upcasters.finalType(ofType(any, type, 1)), upcasters.finalType(ofType(any, type, Short.MAX_VALUE)));
     }
 
     /** Returns whether all the filters could have accepted an event. */

@@ -6,6 +6,7 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Store;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,6 +34,18 @@ public interface HistoryPolicies {
 
     /** Returns whether the last event that a child applied is gone for any entity. May read all its gates. */
     boolean lacksAppliedEvents(Attachment child);
+
+    /**
+     * The last range of an entity's versions that is gone although a later event of a stream remains.
+     *
+     * @param end the first stored version after the range
+     * @param laterTypes the highest version of each type among the stream's events from there on
+     * @param removedTypes the types that the range may have had: all that were pruned or erased from entities of this type
+     */
+    record Gap(long end, Map<String, Long> laterTypes, Set<String> removedTypes) {}
+
+    /** Reads the gaps of entities, by entity number. Omits a gap that a tombstone in the stream follows. */
+    Map<Long, Gap> gaps(int stream, Collection<Long> entities);
 
     /**
      * Brings the store's summary of the logs up to date, which keeps {@link #prune} cheap. Does a bounded amount of work.

@@ -303,6 +303,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** History policies. */
+    @Nested
+    class PruningByPolicy extends HistoryPolicyContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** Erasure. */
     @Nested
     class Erasing extends ErasureContract<T> {

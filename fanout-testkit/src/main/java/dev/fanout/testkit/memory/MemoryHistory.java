@@ -18,6 +18,7 @@ import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.Upstream;
+import dev.fanout.spi.internal.IncompleteRebuilds;
 import dev.fanout.testkit.memory.RebuildTable.RebuildRow;
 import java.time.Duration;
 import java.time.Instant;
@@ -246,9 +247,18 @@ final class MemoryHistory extends MemoryHistoryPolicies implements History {
                 run.total(),
                 places.stream().mapToLong(Place::applied).sum(),
                 parked.size(),
-                both.or(run::cause).or(() -> failure),
+                both.or(run::cause).or(() -> failure).or(() -> incompleteness(rebuild)),
                 Duration.between(run.began(), run.ended().orElse(now())),
                 run.ended());
+    }
+
+    private Optional<String> incompleteness(Rebuilding rebuild) {
+        return database.layout
+                .child(rebuild.child())
+                .map(Stored::attachment)
+                .filter(filled -> rebuild.state() == State.DONE && filled.no() == rebuild.attachment())
+                .flatMap(filled -> database.problems.cause(
+                        IncompleteRebuilds.KIND, IncompleteRebuilds.subject(rebuild.child(), filled.generation())));
     }
 
     @Override

@@ -6,9 +6,12 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.internal.HistoryPolicies;
 import java.time.Instant;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Implements {@link HistoryPolicies} in memory. */
 class MemoryHistoryPolicies implements HistoryPolicies {
@@ -39,6 +42,35 @@ class MemoryHistoryPolicies implements HistoryPolicies {
         return connection.read(() -> tables.cursors.gates(child, 0).entrySet().stream()
                 .anyMatch(gate ->
                         tables.entities.event(gate.getKey(), gate.getValue()).isEmpty()));
+    }
+
+    @Override
+    public Map<Long, Gap> gaps(int stream, Collection<Long> entities) {
+        return connection.read(() -> {
+            Map<Long, Gap> gaps = new HashMap<>();
+            entities.forEach(entity -> gap(stream, entity).ifPresent(gap -> gaps.put(entity, gap)));
+            return gaps;
+        });
+    }
+
+    private Optional<Gap> gap(int stream, long entity) {
+        List<EventRow> inStream = tables.entities.history(entity).stream()
+                .filter(event -> event.streams().contains(stream))
+                .toList();
+        long end = inStream.isEmpty() ? 1 : inStream.get(inStream.size() - 1).version();
+        while (tables.entities.event(entity, end - 1).isPresent()) {
+            end--;
+        }
+        long first = end;
+        List<EventRow> later =
+                inStream.stream().filter(event -> event.version() >= first).toList();
+        if (end == 1 || later.stream().anyMatch(event -> event.facts().deleted())) {
+            return Optional.empty();
+        }
+        Map<String, Long> types = new HashMap<>();
+        later.forEach(event -> types.put(event.facts().type(), event.version()));
+        return Optional.of(
+                new Gap(end, types, tables.erasures.types(later.get(0).entity().type())));
     }
 
     @Override

@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Holds the reported problems. */
 final class ProblemTable {
@@ -41,5 +42,10 @@ final class ProblemTable {
                 .filter(row -> row.expiresAt().isAfter(now))
                 .map(Row::problem)
                 .toList();
+    }
+
+    Optional<String> cause(String kind, String subject) {
+        return Optional.ofNullable(rows.get(new Key(kind, subject)))
+                .map(row -> row.problem().cause());
     }
 }

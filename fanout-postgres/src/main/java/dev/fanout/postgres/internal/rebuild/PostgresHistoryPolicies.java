@@ -77,6 +77,34 @@ class PostgresHistoryPolicies implements HistoryPolicies {
     }
 
     @Override
+    public Map<Long, Gap> gaps(int stream, Collection<Long> entities) {
+        return runner.autocommit("reading gaps in the history", connection -> {
+            try (PreparedStatement statement =
+                    connection.prepareStatement(sql.chain("jdbc/plan-by-index", "rebuild/read-history-gaps"))) {
+                Parameters.of(statement)
+                        .add(stream)
+                        .add(entities.stream().mapToLong(Long::longValue).toArray());
+                ResultSet row = MultiResults.of(statement).skip(1).rows();
+                Map<Long, Gap> gaps = new HashMap<>();
+                while (row.next()) {
+                    gaps.put(row.getLong(1), gap(row));
+                }
+                return gaps;
+            }
+        });
+    }
+
+    private static Gap gap(ResultSet row) throws SQLException {
+        String[] types = (String[]) row.getArray(3).getArray();
+        Long[] versions = (Long[]) row.getArray(4).getArray();
+        Map<String, Long> later = new HashMap<>();
+        for (int i = 0; i < types.length; i++) {
+            later.put(types[i], versions[i]);
+        }
+        return new Gap(row.getLong(2), later, Set.of((String[]) row.getArray(5).getArray()));
+    }
+
+    @Override
     public boolean summarizeLogs() {
         return runner.longTransaction("summarizing the logs", connection -> {
             try (PreparedStatement statement =

@@ -1,9 +1,13 @@
 -- Reads the progress or outcome of a child's latest rebuild.
 -- Parameters: 1 child · 2 rebuild number, or 0 for any
--- Reads: rebuild; rebuild_place, a few rows for each partition; parked_entity of its attachment · Locks: nothing
+-- Reads: rebuild, attachment, problem; rebuild_place, a few rows for each partition; parked_entity of its attachment · Locks: nothing
 -- Index: rebuild_child_key, rebuild_place_pkey, parked_entity_pkey
 select r.form, r.state, coalesce(p.examined, 0), r.events, coalesce(p.applied, 0), b.parked,
-       coalesce(case when r.state = 'FILLING' then r.cause || '; first failure: ' || b.cause end, r.cause, b.cause),
+       coalesce(case when r.state = 'FILLING' then r.cause || '; first failure: ' || b.cause end, r.cause, b.cause,
+                (select m.cause from ${schema}.attachment a
+                   join ${schema}.problem m on m.kind = 'rebuild_incomplete'
+                                           and m.subject = r.child || coalesce('@' || nullif(a.generation, 0), '')
+                  where a.no = r.attachment and r.state = 'DONE')),
        (extract(epoch from coalesce(r.ended_at, pg_catalog.clock_timestamp()) - r.began_at) * 1000000)::bigint,
        (extract(epoch from r.ended_at) * 1000000)::bigint
   from ${schema}.rebuild r

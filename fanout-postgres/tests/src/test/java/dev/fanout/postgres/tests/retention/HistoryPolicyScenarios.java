@@ -101,6 +101,26 @@ abstract class HistoryPolicyScenarios<T> {
     }
 
     @Test
+    void latest_reports_a_rebuild_whose_projection_skips_the_only_remaining_event() throws Exception {
+        Fanout<T> node = start(shop(HistoryPolicy.latest())
+                .child(
+                        "search",
+                        c -> c.of("shop")
+                                .transactional((event, tx) -> event.type().equals("order.saved")
+                                        ? Outcome.applied()
+                                        : Outcome.skip("no state"))));
+        append(node, saved(A), saved(B), Append.to(A).eventJson("order.reminded", "{}"));
+        expire("shop");
+        awaitVersions(node, A, 2L);
+
+        rebuild(node, Rebuilds.Option.SIDE_EFFECTS);
+
+        assertThat(node.rebuilds().latest("search").flatMap(Rebuild::cause).orElse(""))
+                .contains("order.saved", "skips");
+        assertThat(node.status().problems()).extracting(Status.Problem::kind).contains("rebuild_incomplete");
+    }
+
+    @Test
     void a_window_removes_every_event_and_versions_continue() throws Exception {
         Fanout<T> node = start(shop(WINDOW).child("search", c -> c.of("shop").projection(search)));
         Appended first = append(node, saved(A).key("k"), saved(A), saved(LAST));

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spi.internal;
+
+import dev.fanout.Status.Problem;
+import dev.fanout.Status.Severity;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Layout.Rebuilding;
+import dev.fanout.spi.Store;
+import java.time.Duration;
+
+/**
+ * Reports a derived store that a rebuild filled without pruned events that it may need. The subject is the store's
+ * generation, so the report outlives a switch or a reattachment, and ends when that generation is emptied or dropped.
+ */
+public final class IncompleteRebuilds {
+
+    public static final String KIND = "rebuild_incomplete";
+
+    private static final Duration UNTIL_RESOLVED = Duration.ofDays(36_500);
+
+    private IncompleteRebuilds() {}
+
+    /** MUST match read-rebuild.sql, which shows the report as the cause of a finished rebuild. */
+    public static String subject(String child, int generation) {
+        return generation == 0 ? child : Attachment.copyOf(child, generation);
+    }
+
+    /** Reports the generation that a rebuild is filling. */
+    public static void report(Store<?> store, Rebuilding rebuild, String reason) {
+        Problem problem = new Problem(
+                KIND,
+                subject(rebuild.child(), rebuild.generation()),
+                Severity.WARNING,
+                "the rebuilt store may lack data: " + reason,
+                "Append the entities' current state, for example with importBaseline, and rebuild " + rebuild.child()
+                        + " again. If it needs none of the pruned events, call fanout.resolve(kind, subject).");
+        store.distances().report(problem, UNTIL_RESOLVED);
+    }
+
+    /** Ends the report of a generation that was emptied or dropped. */
+    public static void resolve(Store<?> store, String child, int generation) {
+        store.distances().resolve(KIND, subject(child, generation));
+    }
+}

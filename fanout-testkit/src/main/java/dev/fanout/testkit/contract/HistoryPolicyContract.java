@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.contract;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.abort;
+
+import dev.fanout.HistoryPolicy;
+import dev.fanout.spi.Cursors.Advance;
+import dev.fanout.spi.Cursors.Counts;
+import dev.fanout.spi.Cursors.Cursor;
+import dev.fanout.spi.Cursors.Parking;
+import dev.fanout.spi.FencedException;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.internal.HistoryPolicies;
+import dev.fanout.spi.internal.HistoryPolicies.Batch;
+import dev.fanout.spi.internal.HistoryPolicies.Gap;
+import dev.fanout.spi.internal.HistoryPolicies.Routes;
+import dev.fanout.spi.internal.HistoryPolicies.Rule;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests {@code HistoryPolicies}. The log contains versions 1 to 3 of the entities a, b and c. */
+abstract class HistoryPolicyContract<T> extends QueueFixture<T> {
+
+    private HistoryPolicies policies;
+    private Lease retention;
+    private List<LogRecord> records;
+    private int stream;
+    private Instant later;
+    private Rule latest;
+
+    @BeforeEach
+    void requireSupport() {
+        policies = HistoryPolicies.of(store).orElseGet(() -> abort("the store has no history policies"));
+        retention = take("retention");
+        records = read(assets(0));
+        stream = assets(0).stream();
+        later = store.retention().now().plus(Duration.ofDays(30));
+        latest = new Rule(List.of(stream), Set.of(stream), Set.of(), Optional.empty());
+    }
+
+    @Test
+    void a_policy_stays_listed_after_it_is_set_back() {
+        assertThat(policies.policies()).isEmpty();
+        policies.setPolicy(stream, HistoryPolicy.latest());
+        policies.setPolicy(stream, HistoryPolicy.all());
+
+        assertThat(policies.policies()).isEqualTo(Map.of(stream, HistoryPolicy.all()));
+    }
+
+    @Test
+    void routes_are_found_in_batches() throws Exception {
+        appended(AppendBuilder.to("a").event(route(audit())));
+
+        Routes first = policies.routes(0, 9);
+        Routes second = policies.routes(first.last(), 9);
+
+        assertThat(first.first()).containsOnlyKeys(List.of(List.of(stream)));
+        assertThat(first.more()).isTrue();
+        assertThat(second)
+                .isEqualTo(new Routes(Map.of(List.of(audit().stream()), second.last()), second.last(), false));
+    }
+
+    @Test
+    void events_stay_while_the_log_holds_them_or_a_child_has_not_read_them() {
+        assertThat(policies.summarizeLogs()).isFalse();
+        assertThat(prune(latest).events()).isZero();
+        store.retention().remove(retention, assets(0), 0, later, 100);
+
+        assertThat(prune(latest)).isEqualTo(new Batch(0, 0, false, Set.of("search", "table", QUEUE)));
+    }
+
+    @Test
+    void latest_leaves_the_newest_event_after_a_gap() {
+        long a = records.get(0).entityNo();
+        String type = records.get(0).event().type();
+        passAndExpire();
+        assertThat(policies.gaps(stream, List.of(a))).isEmpty();
+        assertThat(policies.lacksAppliedEvents(child("search"))).isFalse();
+
+        assertThat(prune(latest).events()).isEqualTo(6);
+
+        assertThat(policies.gaps(stream, List.of(a))).isEqualTo(Map.of(a, new Gap(3, Map.of(type, 3L), Set.of(type))));
+        assertThat(policies.gaps(audit().stream(), List.of(a))).isEmpty();
+        assertThat(policies.lacksAppliedEvents(child("search"))).isTrue();
+        assertThat(store.history().pruned()).isEmpty();
+    }
+
+    @Test
+    void a_window_leaves_only_the_last_record_and_marks_the_stream() {
+        passAndExpire();
+
+        assertThat(prune(new Rule(List.of(stream), Set.of(), Set.of(stream), Optional.of(later)))
+                        .events())
+                .isEqualTo(8);
+        assertThat(store.history().pruned()).containsOnlyKeys(stream);
+        assertThat(store.cursors()
+                        .gate(child("search"), AppendBuilder.asset("a"))
+                        .version())
+                .isZero();
+    }
+
+    @Test
+    void a_stale_lease_prunes_nothing() {
+        passAndExpire();
+        takeOver(retention);
+
+        assertThatThrownBy(() -> prune(latest)).isInstanceOf(FencedException.class);
+        assertThat(store.log().event(AppendBuilder.asset("a"), 1)).isPresent();
+    }
+
+    private Batch prune(Rule rule) {
+        return policies.prune(retention, rule, later, 0, 100);
+    }
+
+    /** Leaves one child, which has applied only the first record, and expires the log. */
+    private void passAndExpire() {
+        store.attachments().detach("table");
+        store.attachments().detach(QUEUE);
+        Cursor end = Cursor.START.next(9, new Counts(1, 0, 0, 8, 0, 0, 0));
+        store.cursors()
+                .advance(new Advance(
+                        take("child/search/0"),
+                        child("search"),
+                        0,
+                        Cursor.START,
+                        end,
+                        Map.of(records.get(0).entityNo(), 1L),
+                        Map.of(),
+                        new Parking(List.of(), List.of(), List.of()),
+                        List.of(),
+                        Optional.empty()));
+        store.retention().remove(retention, assets(0), 0, later, 100);
+    }
+}
