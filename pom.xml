@@ -726,14 +726,6 @@
                 <onlyModified>true</onlyModified>
                 <excludes>
                   <exclude>*.internal</exclude>
-                  <!-- Annotation elements with a default, which japicmp takes for abstract methods. Remove with the next baseline. -->
-                  <exclude>dev.fanout.spring.boot.FanoutConsumer#retrySchedule()</exclude>
-                  <exclude>dev.fanout.spring.boot.FanoutProjection#retrySchedule()</exclude>
-                  <exclude>dev.fanout.spring.boot.FanoutProjection#audit()</exclude>
-                  <exclude>dev.fanout.spring.boot.FanoutProjection#auditBean()</exclude>
-                  <exclude>dev.fanout.spring.boot.FanoutConsumer#rate()</exclude>
-                  <exclude>dev.fanout.spring.boot.FanoutProjection#rate()</exclude>
-                  <exclude>dev.fanout.spring.boot.FanoutProjection#rebuildRate()</exclude>
                 </excludes>
                 <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
                 <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
