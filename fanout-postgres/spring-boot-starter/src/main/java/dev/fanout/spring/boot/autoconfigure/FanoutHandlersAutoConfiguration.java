@@ -7,6 +7,7 @@ import dev.fanout.spring.boot.internal.HandlerChecks;
 import dev.fanout.spring.boot.internal.handlers.HandlerRegistry;
 import dev.fanout.spring.boot.internal.handlers.QueueConsumers;
 import dev.fanout.spring.boot.internal.handlers.SubscriberBeans;
+import dev.fanout.spring.boot.internal.transaction.TenancyWarnings;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -24,6 +25,11 @@ import org.springframework.core.env.Environment;
 public final class FanoutHandlersAutoConfiguration {
 
     FanoutHandlersAutoConfiguration() {}
+
+    @Bean
+    TenancyWarnings fanoutTenancyWarnings() {
+        return new TenancyWarnings();
+    }
 
     @Bean
     HandlerRegistry fanoutHandlerRegistry(ConfigurableListableBeanFactory factory, Environment environment) {
@@ -49,7 +55,11 @@ public final class FanoutHandlersAutoConfiguration {
     @Bean
     @ConditionalOnSingleCandidate(Fanout.class)
     HandlerChecks fanoutHandlerChecks(
-            ConfigurableListableBeanFactory factory, Fanout<?> fanout, FanoutProperties properties) {
-        return new HandlerChecks(factory, fanout.codec(), properties.appendOnly());
+            ConfigurableListableBeanFactory factory,
+            Fanout<?> fanout,
+            FanoutProperties properties,
+            TenancyWarnings warnings) {
+        warnings.reportTo(fanout);
+        return new HandlerChecks(factory, fanout.codec(), warnings, properties.appendOnly());
     }
 }

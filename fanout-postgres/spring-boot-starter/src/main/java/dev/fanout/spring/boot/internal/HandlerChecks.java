@@ -12,6 +12,7 @@ import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.spring.boot.internal.transaction.HibernateTenancy;
+import dev.fanout.spring.boot.internal.transaction.TenancyWarnings;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.sql.Connection;
@@ -27,13 +28,14 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils.MethodFilter;
 
-/** Refuses the start if an annotated handler could not decode its payloads, or would use Hibernate without a tenant. */
+/** Refuses the start if an annotated handler could not decode its payloads. Warns if it may use Hibernate without a tenant. */
 public final class HandlerChecks implements SmartInitializingSingleton {
 
     private static final Set<Type> NOT_DECODED = Set.of(Event.class, Payload.class, Connection.class, Queue.Item.class);
 
     private final ConfigurableListableBeanFactory beans;
     private final Codec codec;
+    private final TenancyWarnings warnings;
     private final boolean appendOnly;
 
     /**
@@ -41,11 +43,14 @@ public final class HandlerChecks implements SmartInitializingSingleton {
      *
      * @param beans the application's beans
      * @param codec the engine's codec
+     * @param warnings receives the warnings
      * @param appendOnly whether this process runs no handler
      */
-    public HandlerChecks(ConfigurableListableBeanFactory beans, Codec codec, boolean appendOnly) {
+    public HandlerChecks(
+            ConfigurableListableBeanFactory beans, Codec codec, TenancyWarnings warnings, boolean appendOnly) {
         this.beans = beans;
         this.codec = codec;
+        this.warnings = warnings;
         this.appendOnly = appendOnly;
     }
 
@@ -66,7 +71,10 @@ public final class HandlerChecks implements SmartInitializingSingleton {
         MethodIntrospector.selectMethods(type, handlers).forEach(method -> checkPayload(bean, type, method));
         if (HibernateTenancy.isUsedBy(beans, name)
                 && beans.getBeanProvider(DeliveryContext.class).getIfAvailable() == null) {
-            throw new StartRefusedException(bean + ": " + HibernateTenancy.NEEDS_CONTEXT);
+            warnings.add(
+                    name,
+                    bean + " is correct only if it sets the tenant itself: " + HibernateTenancy.NO_TENANT,
+                    HibernateTenancy.DEFINE_CONTEXT);
         }
     }
 

@@ -33,13 +33,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hibernate.context.spi.CurrentTenantIdentifierResolver;
 import org.hibernate.engine.jdbc.connections.spi.AbstractDataSourceBasedMultiTenantConnectionProviderImpl;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
@@ -47,6 +47,7 @@ import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.stereotype.Component;
+import org.springframework.transaction.support.TransactionTemplate;
 
 @FanoutTest
 @Tag("long")
@@ -115,6 +116,27 @@ class HibernateTenantsTest {
         @OnEvent("placed")
         void placed(Event event) {
             seen.add(CurrentTenant.get() + "/" + event.entity().id());
+        }
+    }
+
+    @FanoutProjection(name = "own", stream = "orders")
+    static class OwnTenant {
+        @PersistenceContext
+        EntityManager entities;
+
+        @Autowired
+        JpaTransactionManager manager;
+
+        @OnEvent("placed")
+        void placed(Event event) {
+            CurrentTenant.set(event.entity().tenant());
+            try {
+                new TransactionTemplate(manager)
+                        .executeWithoutResult(
+                                status -> entities.merge(new Note(event.entity().id())));
+            } finally {
+                CurrentTenant.clear();
+            }
         }
     }
 
@@ -190,13 +212,37 @@ class HibernateTenantsTest {
     }
 
     @Test
-    void handlersThatUseHibernateNeedAContext() {
+    void aTransactionalProjectionThatUsesHibernateNeedsAContext() {
+        runner(Map.of(), Notes.class)
+                .run(context ->
+                        assertThat(context).getFailure().hasStackTraceContaining("Define a DeliveryContext bean"));
+    }
+
+    @Test
+    @SuppressWarnings("unchecked")
+    void handlersThatMayBeCorrectWithoutAContextRunWithAWarning() {
         FanoutCustomizer declared = builder ->
                 builder.child("plain", child -> child.of("orders").transactional((event, tx) -> Outcome.applied()));
-        Stream.of(runner(Map.of(), Mail.class), runner(Map.of()).withBean(FanoutCustomizer.class, () -> declared))
-                .forEach(runner -> runner.run(context ->
-                        assertThat(context).getFailure().hasStackTraceContaining("Define a DeliveryContext bean")));
-        runner(Map.of(), Batches.class).run(context -> assertThat(context).hasNotFailed());
+        runner(Map.of(), Batches.class)
+                .withBean("own", OwnTenant.class)
+                .withBean("mail", Mail.class)
+                .withBean(FanoutCustomizer.class, () -> declared)
+                .run(context -> {
+                    Fanout<Connection> fanout = context.getBean(Fanout.class);
+                    fanout.inTransaction(tx -> fanout.append(
+                            tx, Append.to(new EntityRef("beta", "order", "1")).eventJson("placed", "{}")));
+                    Drained.await(fanout, TIMEOUT);
+
+                    assertThat(database.column(NOTES)).containsExactly("beta/1");
+                    await().atMost(TIMEOUT)
+                            .untilAsserted(() -> assertThat(fanout.status().problems())
+                                    .extracting(problem ->
+                                            problem.severity() + " " + problem.kind() + " " + problem.subject())
+                                    .containsExactlyInAnyOrder(
+                                            "WARNING hibernate_tenant own",
+                                            "WARNING hibernate_tenant mail",
+                                            "WARNING hibernate_tenant plain"));
+                });
     }
 
     @Test

@@ -1,24 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.transaction;
 
+import dev.fanout.Fanout;
+import dev.fanout.TransactionalProjection;
+import dev.fanout.spring.boot.EventAppender;
+import dev.fanout.spring.boot.FanoutProjection;
 import jakarta.persistence.EntityManagerFactory;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
+import org.springframework.transaction.TransactionManager;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 
 /** Detects Hibernate's multi-tenancy. */
 public final class HibernateTenancy {
 
-    /** The cause and the remedy, for a handler that would run without a tenant. */
-    public static final String NEEDS_CONTEXT =
+    /** The cause, for a handler that would run without a tenant. */
+    public static final String NO_TENANT =
             "Hibernate takes the tenant from a CurrentTenantIdentifierResolver, and fanout's"
-                    + " threads have no current tenant, so the rows of all tenants would go to the fallback tenant. Define a"
-                    + " DeliveryContext bean that sets the tenant";
+                    + " threads have no current tenant, so the rows of all tenants would go to the fallback tenant";
+
+    /** The remedy for {@link #NO_TENANT}. */
+    public static final String DEFINE_CONTEXT = "Define a DeliveryContext bean that sets the tenant";
 
     private static final boolean PRESENT = isPresent("org.hibernate.SessionFactory")
             && isPresent("org.springframework.orm.jpa.EntityManagerFactoryInfo");
@@ -40,11 +48,27 @@ public final class HibernateTenancy {
         return PRESENT && reaches(beans, name, new HashSet<>());
     }
 
+    /** Returns whether the bean of a transactional projection depends on a multi-tenant session factory. */
+    static boolean isUsedTransactionally(ConfigurableListableBeanFactory beans) {
+        Stream<String> annotated = Stream.of(beans.getBeanNamesForAnnotation(FanoutProjection.class))
+                .filter(name -> {
+                    FanoutProjection projection = beans.findAnnotationOnBean(name, FanoutProjection.class);
+                    return projection != null && projection.transactional();
+                });
+        return Stream.concat(annotated, Stream.of(beans.getBeanNamesForType(TransactionalProjection.class)))
+                .anyMatch(name -> isUsedBy(beans, name));
+    }
+
     private static boolean reaches(ConfigurableListableBeanFactory beans, String name, Set<String> visited) {
         if (!visited.add(name)) {
             return false;
         }
-        if (Sessions.isMultiTenant(beans.getSingleton(name))) {
+        Object bean = beans.getSingleton(name);
+        // These depend on the session factory, but give their callers no access to entities.
+        if (bean instanceof TransactionManager || bean instanceof EventAppender || bean instanceof Fanout) {
+            return false;
+        }
+        if (Sessions.isMultiTenant(bean)) {
             return true;
         }
         // Spring Boot adds these to order a bean, such as a JdbcTemplate, after the database's initialization.

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.orm.jpa.JpaTransactionManager;
@@ -77,14 +78,28 @@ final class TransactionManagers {
                 && !projections.isEmpty()
                 && projections.stream().noneMatch(context::appliesTo);
         if (!excluded && Jpa.hasConnectionPerTenant(manager)) {
-            throw new StartRefusedException(
-                    subject() + " would write all tenants to one schema, because Hibernate selects a"
-                            + " schema or database for each tenant and a delivery brings its own connection. Use projections that"
-                            + " are not transactional, with @Transactional methods and a DeliveryContext bean");
+            refuseOrWarn(
+                    "Hibernate would write all tenants to one schema, because it selects a schema or database for each"
+                            + " tenant and a delivery brings its own connection",
+                    "Use projections that are not transactional, with @Transactional methods and a DeliveryContext bean."
+                            + " Exclude those that use no tenant's tables in DeliveryContext.appliesTo");
+        } else if (context == null && Jpa.isMultiTenant(manager)) {
+            refuseOrWarn(HibernateTenancy.NO_TENANT, HibernateTenancy.DEFINE_CONTEXT);
         }
-        if (context == null && Jpa.isMultiTenant(manager)) {
-            throw new StartRefusedException(subject() + " cannot run: " + HibernateTenancy.NEEDS_CONTEXT);
+    }
+
+    /** The session opens before the handler runs, so a handler cannot set its tenant. One that uses only JDBC needs none. */
+    private void refuseOrWarn(String cause, String remedy) {
+        if (beans instanceof ConfigurableListableBeanFactory factory
+                && HibernateTenancy.isUsedTransactionally(factory)) {
+            throw new StartRefusedException(subject() + " cannot run: " + cause + ". " + remedy);
         }
+        beans.getBeanProvider(TenancyWarnings.class)
+                .ifAvailable(warnings -> projections.forEach(name -> warnings.add(
+                        name,
+                        "the transactional projection '" + name
+                                + "' is correct only if it does not rely on Hibernate's tenant: " + cause,
+                        remedy)));
     }
 
     private String subject() {
