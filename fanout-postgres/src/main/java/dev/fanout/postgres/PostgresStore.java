@@ -15,6 +15,7 @@ import dev.fanout.postgres.internal.cursor.PostgresCursors;
 import dev.fanout.postgres.internal.cursor.PostgresParked;
 import dev.fanout.postgres.internal.erasure.PostgresErasures;
 import dev.fanout.postgres.internal.jdbc.DirectConnections;
+import dev.fanout.postgres.internal.jdbc.RequiredVersion;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.log.PostgresLog;
@@ -121,6 +122,7 @@ public final class PostgresStore implements Store<Connection> {
     private final PostgresLeases leases;
     private final PostgresWakes wakes;
     private final Extensions extensions;
+    private final RequiredVersion requiredVersion;
     private final AtomicBoolean taken = new AtomicBoolean();
     private final @Nullable DeliveryInterceptor interceptor;
     private volatile List<String> transactionalProjections = List.of();
@@ -149,6 +151,7 @@ public final class PostgresStore implements Store<Connection> {
         this.history = new PostgresHistoryAndRebuilds(storeContext);
         this.leases = new PostgresLeases(storeContext);
         this.wakes = new PostgresWakes(storeContext);
+        this.requiredVersion = storeContext.requiredVersion();
         this.extensions = storeContext.extensions();
         extensions.register(AuditRecords.class, new PostgresAuditRecords(storeContext));
         extensions.register(BoundedUnparking.class, new PostgresFilterBlockedEntities(storeContext));
@@ -400,6 +403,7 @@ public final class PostgresStore implements Store<Connection> {
         if (tenantNotifications.hasPending()) {
             runWithStopTimeout(tenantNotifications::flush, "fanout-last-notifications");
         }
+        requiredVersion.close();
         leases.close();
         claims.close();
         if (ownPool != null) {

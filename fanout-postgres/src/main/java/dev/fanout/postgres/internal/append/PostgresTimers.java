@@ -50,6 +50,7 @@ public final class PostgresTimers implements Timers<Connection> {
         String what = "scheduling a timer for " + timer.entity();
         List<NewEvent> events = timer.append().events();
         try (PreparedStatement statement = prepareInApplication(tx, "append/schedule-timer")) {
+            storeContext.requiredVersion().timerScheduled();
             Parameters.of(statement)
                     .add(timer.dueAt().toString())
                     .add(timer.key().tenant())

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Stores nodes and leases. Leases are rows and not session locks, because a holder cannot detect the loss of a session
@@ -45,6 +46,8 @@ public final class PostgresLeases implements Leases, NodeVersions, AutoCloseable
     private final PooledConnectionRunner connectionRunner;
     private final Statements statements;
     private final Heartbeat heartbeat;
+    private volatile boolean joined;
+    private volatile Set<Long> surveyedNodes = Set.of();
 
     public PostgresLeases(StoreContext storeContext) {
         this.storeContext = storeContext;
@@ -55,6 +58,7 @@ public final class PostgresLeases implements Leases, NodeVersions, AutoCloseable
 
     @Override
     public long join(String name, Duration leaseLength, Set<String> children) {
+        joined = true;
         return connectionRunner.autocommit("joining as a node", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("cluster/join-node"))) {
                 Array names = connection.createArrayOf("text", children.toArray());
@@ -88,12 +92,25 @@ public final class PostgresLeases implements Leases, NodeVersions, AutoCloseable
 
     @Override
     public Survey survey() {
-        return connectionRunner.autocommit("reading nodes and leases", connection -> {
+        Survey survey = connectionRunner.autocommit("reading nodes and leases", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("cluster/survey"));
                     ResultSet rows = statement.executeQuery()) {
                 return survey(rows);
             }
         });
+        if (joined) {
+            checkRequiredVersion(survey);
+        }
+        return survey;
+    }
+
+    /** A node that has left may have been the last one of an earlier release. */
+    private void checkRequiredVersion(Survey survey) {
+        Set<Long> nodes = survey.nodes().stream().map(node -> node.no()).collect(Collectors.toSet());
+        if (!nodes.equals(surveyedNodes) || storeContext.requiredVersion().hasFailed()) {
+            surveyedNodes = nodes;
+            storeContext.requiredVersion().raise();
+        }
     }
 
     @Override

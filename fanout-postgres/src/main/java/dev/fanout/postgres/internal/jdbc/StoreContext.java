@@ -30,6 +30,7 @@ public final class StoreContext {
     private final PooledConnectionRunner connectionRunner;
     private final DirectConnections direct;
     private final DatabaseGuard databaseGuard;
+    private final RequiredVersion requiredVersion;
     private volatile @Nullable Declaration declaration;
     private volatile @Nullable ChannelNames channelNames;
     private volatile List<AppendWake> appendWakes = List.of();
@@ -51,6 +52,7 @@ public final class StoreContext {
         this.connectionRunner = new PooledConnectionRunner(pool, statements, this::networkTimeout);
         this.direct = direct;
         this.databaseGuard = new DatabaseGuard(statements, connectionRunner);
+        this.requiredVersion = new RequiredVersion(this, connectionRunner);
     }
 
     public SchemaName schema() {
@@ -72,6 +74,10 @@ public final class StoreContext {
 
     public DatabaseGuard databaseGuard() {
         return databaseGuard;
+    }
+
+    public RequiredVersion requiredVersion() {
+        return requiredVersion;
     }
 
     public DirectConnections direct() {

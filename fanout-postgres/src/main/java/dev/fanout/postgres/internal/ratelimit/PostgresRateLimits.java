@@ -81,6 +81,7 @@ public final class PostgresRateLimits implements RateLimitRecords {
                 return statement.execute();
             }
         });
+        storeContext.requiredVersion().raise();
     }
 
     @Override

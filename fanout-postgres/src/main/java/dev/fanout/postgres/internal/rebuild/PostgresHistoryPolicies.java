@@ -62,6 +62,7 @@ class PostgresHistoryPolicies implements HistoryPolicies {
                 return statement.execute();
             }
         });
+        context.requiredVersion().raise();
     }
 
     @Override

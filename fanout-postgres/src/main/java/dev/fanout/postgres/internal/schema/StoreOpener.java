@@ -79,7 +79,9 @@ public final class StoreOpener {
         }
         checks.check(serverInfo);
         new RestoredDatabaseRepair(storeContext).prepare(serverInfo);
-        return register(serverInfo, declaration);
+        Layout layout = register(serverInfo, declaration);
+        storeContext.requiredVersion().raise();
+        return layout;
     }
 
     /**

@@ -1,8 +1,9 @@
 -- Reads up to 1,000 reported problems that have not expired, errors first. Adds a warning while the history policies are not applied,
 -- because the owner of the retention lease is of a release without them and cannot report that itself.
--- Likewise adds one while a node of a release without rate limits declares a limited child.
+-- Likewise adds one while a node of a release without rate limits declares a limited child,
+-- and one while timers are pending and a node of a release without them keeps the required version down.
 -- Parameters: none
--- Reads: problem, node, stream, rate_limit (small); lease by primary key · Locks: nothing
+-- Reads: problem, node, stream, rate_limit (small); lease by primary key; timer, one row · Locks: nothing
 select p.kind, p.subject, p.severity, p.cause, p.remedy
   from ${schema}.problem p
  where p.expires_at > pg_catalog.clock_timestamp()
@@ -22,5 +23,12 @@ select 'rate_limit_ignored', l.child, 'WARNING',
   join (select distinct r.child from ${schema}.rate_limit r) l on l.child = any (n.children)
  where n.schema_version < 25
  group by l.child
+union all
+select 'rollback_unsafe', 'timers', 'WARNING',
+       'timers are pending, and the release of node ' || min(n.name) || ' does not fire them',
+       'Upgrade or stop that node. Cancel the timers before you roll back to its release.'
+  from ${schema}.node n
+ where n.schema_version < 26
+having count(*) > 0 and exists (select from ${schema}.timers)
  order by severity, kind, subject
  limit 1000

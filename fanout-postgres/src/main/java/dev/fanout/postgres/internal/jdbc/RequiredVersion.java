@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.jdbc;
+
+import dev.fanout.FanoutException;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Raises the schema's required version, so that a release that would silently stop a feature in use refuses to start.
+ * Thread-safe.
+ *
+ * <p>The stored data decides which features are in use, which also covers data from releases that never raised the
+ * version. The store checks when it opens, after it writes such data, and when its node sees a node join or leave. A
+ * check never fails its caller, and never runs in the application's transaction, where its lock would block other
+ * transactions until the commit.
+ */
+public final class RequiredVersion {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RequiredVersion.class);
+    private static final Duration TIMER_CHECK_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
+
+    private final StoreContext context;
+    private final PipelinedTransactions transactions;
+    private final AtomicBoolean warned = new AtomicBoolean();
+    private volatile boolean failed;
+    private volatile boolean timersCovered;
+    private volatile @Nullable Thread timerCheck;
+    private long timerCheckStartedAt;
+
+    RequiredVersion(StoreContext context, PooledConnectionRunner connectionRunner) {
+        this.context = context;
+        this.transactions = new PipelinedTransactions(connectionRunner);
+    }
+
+    /** Raises the version for the features in use, unless a node of an earlier release is registered. Borrows a connection. */
+    public void raise() {
+        boolean scheduled = timerCheck != null;
+        failed = false;
+        try {
+            if (require(scheduled) && scheduled) {
+                timersCovered = true;
+            }
+        } catch (FanoutException e) {
+            String cause = FanoutException.oneLine(e.getMessage());
+            if (!(e.getCause() instanceof SQLException sql && SqlFailures.forbidden(sql))) {
+                failed = true;
+                LOG.debug("the required version was not checked: {}", cause);
+            } else if (!warned.getAndSet(true)) {
+                LOG.warn("This process cannot prevent an unsafe rollback ({}). Grant it the appender role", cause);
+            }
+        }
+    }
+
+    /** Returns whether the last check failed and should be repeated. */
+    public boolean hasFailed() {
+        return failed;
+    }
+
+    /** Raises the version on another thread, because the caller holds a connection and must not wait for a second one. */
+    public void timerScheduled() {
+        if (!timersCovered) {
+            startTimerCheck();
+        }
+    }
+
+    private synchronized void startTimerCheck() {
+        Thread last = timerCheck;
+        long now = System.nanoTime();
+        if (last == null || (!last.isAlive() && now - timerCheckStartedAt > TIMER_CHECK_INTERVAL.toNanos())) {
+            // Inherits no thread-local values, because a routing data source chooses the database by them.
+            Thread thread = new Thread(null, this::raise, "fanout-required-version", 0, false);
+            thread.setDaemon(true);
+            timerCheck = thread;
+            timerCheckStartedAt = now;
+            thread.start();
+        }
+    }
+
+    private boolean require(boolean scheduled) {
+        return transactions.run("raising the required version", (connection, opening, openingResults) -> {
+            String sql = context.statements()
+                    .chain(
+                            opening,
+                            "queue/commit-locally",
+                            "cluster/limit-lock-wait",
+                            "jdbc/require-version",
+                            "jdbc/drop-needless-rollback-warning");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement).add(context.idleTimeout()).add(scheduled);
+                return MultiResults.of(statement)
+                        .skip(openingResults + 2)
+                        .all(row -> row.getBoolean(1))
+                        .contains(true);
+            }
+        });
+    }
+
+    /** Lets a running check finish, for a process that schedules a timer and exits. */
+    public void close() {
+        Thread thread = timerCheck;
+        if (thread != null) {
+            try {
+                thread.join(CLOSE_TIMEOUT.toMillis());
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+            thread.interrupt();
+        }
+    }
+}
