@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.Append;
 import dev.fanout.Fanout;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.internal.schema.KnownMigrations;
@@ -18,17 +19,20 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
 import java.util.Scanner;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.PGConnection;
 
-/** Runs a node on the previous release's jars of fanout-core and fanout-postgres, which a system property names as a class path. */
+/** Runs a node on a release's jars of fanout-core and fanout-postgres, which a system property names as a class path. {@code .ci/check-released-nodes} sets it. */
 @FanoutTest
 @Tag("long")
 @EnabledIfSystemProperty(named = ReleasedNodeTest.JARS, matches = ".+")
@@ -36,6 +40,11 @@ class ReleasedNodeTest {
 
     static final String JARS = "fanout.released.jars";
 
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final String REFUSAL = "newer than this release, which knows version ";
+    private static final String MIGRATIONS = "select count(checksum) from fanout.flyway_schema_history";
+    private static final String REQUIRE_LATEST =
+            "select fanout.require_version(" + KnownMigrations.latest() + ", 'a test')::text";
     private static final String VERSION = "select version from fanout.entity where id = 'live'";
     private static final String DELIVERED =
             "select count(*) from delivery where child = 'contacts' and customer = 'live'";
@@ -79,29 +88,24 @@ class ReleasedNodeTest {
             throws Exception {
         try (TestDatabase database = server.createDatabase()) {
             Dump.load(database, "customers", Duration.ofHours(1));
-            String require = "select fanout.require_version(" + KnownMigrations.latest() + ", 'a test')::text";
+            int released;
             try (Subprocess node = start(database)) {
                 awaitDeliveries(node, database);
-                try (Connection appender = database.connect();
-                        Statement statement = appender.createStatement()) {
-                    appender.setAutoCommit(false);
-                    statement.execute("select fanout.emit('customer', 'slow', 'customer.changed', '{}')");
-                    try (Subprocess upgrade = psql
-                            ? Subprocess.psql(folder, database, PostgresStore.upgradeScript("fanout", 15))
-                            : Subprocess.java(
-                                    folder, database, Subprocess.classPath(), OnlineUpgradeTest.Migrating.class)) {
-                        upgrade.awaitOutput(
-                                "pid " + appender.unwrap(PGConnection.class).getBackendPID());
-                        awaitDeliveries(node, database);
-                        appender.commit();
-                        upgrade.awaitSuccess();
-                    }
+                released = (int) database.number(MIGRATIONS);
+                if (released < KnownMigrations.latest()) {
+                    upgrade(psql, released, node, database);
+                    assertThat(database.text(REQUIRE_LATEST)).isEqualTo("false");
+                }
+                try (Fanout<Connection> current = CustomerApplication.secondVersion(database.pool(8))) {
+                    current.start();
+                    await().atMost(TIMEOUT)
+                            .until(() -> database.number("select count(distinct node) from fanout.lease") == 2);
+                    CustomerApplication.change(current, "live", "fullName");
+                    awaitDeliveries(node, database);
                 }
                 awaitDeliveries(node, database);
-                assertThat(database.text(require)).isEqualTo("false");
                 node.awaitSuccess();
                 assertThat(node.output()).doesNotContain("deadlock", "ERROR");
-                System.out.println(node.output());
             }
             try (Subprocess restarted = start(database)) {
                 awaitDeliveries(restarted, database);
@@ -111,11 +115,56 @@ class ReleasedNodeTest {
                     .isEqualTo(database.number(DELIVERED.replace("count(*)", "max(version)")))
                     .isEqualTo(database.number(DELIVERED.replace("*", "distinct version")));
 
-            assertThat(database.text(require)).isEqualTo("true");
-            try (Subprocess refused = start(database)) {
-                refused.awaitOutput("newer than this release, which knows version 15");
+            assertThat(database.text(REQUIRE_LATEST)).isEqualTo("true");
+            if (released < KnownMigrations.latest()) {
+                try (Subprocess refused = start(database)) {
+                    refused.awaitOutput(REFUSAL + released);
+                }
             }
         }
+    }
+
+    @Test
+    void after_a_rollback_it_fires_a_pending_timer_or_refuses_to_start(PostgresServer server) throws Exception {
+        try (TestDatabase database = server.createDatabase()) {
+            Dump.load(database, "customers", Duration.ofHours(1));
+            try (Fanout<Connection> current = CustomerApplication.secondVersion(database.pool(4))) {
+                Append change = Append.to("customer", "timed").event("customer.changed", Map.of("fullName", "Timed"));
+                current.inTransaction(tx -> {
+                    current.schedule(tx, "change", Instant.now(), change);
+                    return change;
+                });
+                await().atMost(TIMEOUT).until(() -> database.number(RollbackGuardTest.REQUIRED) > 15);
+            }
+            try (Subprocess node = start(database)) {
+                await().atMost(TIMEOUT)
+                        .until(() -> node.output().contains(REFUSAL + 15)
+                                || CustomerApplication.deliveries(database, "contacts", "timed")
+                                        .contains("1 r2 Timed"));
+            }
+        }
+    }
+
+    /** Upgrades while an appending transaction is open. */
+    private void upgrade(boolean psql, int released, Subprocess node, TestDatabase database) throws Exception {
+        try (Connection appender = database.connect();
+                Statement statement = appender.createStatement()) {
+            appender.setAutoCommit(false);
+            statement.execute("select fanout.emit('customer', 'slow', 'customer.changed', '{}')");
+            try (Subprocess upgrade = psql
+                    ? Subprocess.psql(folder, database, PostgresStore.upgradeScript("fanout", released))
+                    : Subprocess.java(folder, database, Subprocess.classPath(), OnlineUpgradeTest.Migrating.class)) {
+                // The migrations after V15 need a lock that the appender holds. Those after a later release may not.
+                if (released == 15) {
+                    upgrade.awaitOutput(
+                            "pid " + appender.unwrap(PGConnection.class).getBackendPID());
+                }
+                awaitDeliveries(node, database);
+                appender.commit();
+                upgrade.awaitSuccess();
+            }
+        }
+        awaitDeliveries(node, database);
     }
 
     private Subprocess start(TestDatabase database) throws IOException {
@@ -138,6 +187,6 @@ class ReleasedNodeTest {
     private static void awaitDeliveries(Subprocess node, TestDatabase database) throws IOException {
         node.awaitOutput("appending");
         long appended = database.number(VERSION);
-        await().atMost(Duration.ofSeconds(60)).until(() -> database.number(DELIVERED) > appended + 10);
+        await().atMost(TIMEOUT).until(() -> database.number(DELIVERED) > appended + 10);
     }
 }
