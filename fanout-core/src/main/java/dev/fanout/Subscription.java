@@ -15,8 +15,10 @@ public interface Subscription extends AutoCloseable {
     String token();
 
     /**
-     * Returns how long ago the subscriber was last known to have every published event. An idle subscription shows up
-     * to {@link Settings#pollInterval()}. The value grows while the database is unreachable or the subscriber blocks.
+     * Returns how long ago the subscriber was last known to have every committed event. An idle subscription shows up
+     * to {@link Settings#pollInterval()}. The value grows while the database is unreachable, the subscriber blocks, or
+     * events wait for a relay or for a child that feeds the stream. It includes such a child's delay, and also grows while
+     * that child is detached or has parked events.
      * This method does not query the database.
      *
      * @return the time for which a cache may have been stale

@@ -3,7 +3,10 @@ package dev.fanout.internal.subscription;
 
 import dev.fanout.Settings;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +22,7 @@ final class EventBuffer {
 
     private final @Nullable BufferedEvent[] slots;
     private final long maxBytes;
+    private final NavigableMap<Long, Long> watermarks = new TreeMap<>();
     private StreamPosition start;
     private StreamPosition end;
     private long first;
@@ -94,7 +98,19 @@ final class EventBuffer {
         start = before.copy();
     }
 
+    /** Records that no event that was committed before a time is still to be appended. */
+    void markEnd(long watermark) {
+        watermarks.put(endIndex(), watermark);
+    }
+
+    /** Returns the watermark of a subscriber that has handled the events before an index, or the fallback if none is known. */
+    long watermarkAt(long index, long fallback) {
+        Map.Entry<Long, Long> mark = watermarks.floorEntry(index);
+        return mark == null ? fallback : mark.getValue();
+    }
+
     void evictBefore(long index) {
+        watermarks.headMap(index).clear();
         for (; first < index; first++, size--) {
             BufferedEvent oldest = get(first);
             start.pass(oldest);

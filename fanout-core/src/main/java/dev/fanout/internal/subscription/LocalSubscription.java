@@ -236,7 +236,7 @@ final class LocalSubscription implements Subscription {
     public Duration staleness() {
         synchronized (feed) {
             Duration reader = feed.staleness();
-            Duration own = cursor.backlogAge();
+            Duration own = cursor.staleness();
             return own.compareTo(reader) > 0 ? own : reader;
         }
     }

@@ -126,11 +126,13 @@ final class StreamFeed {
         }
     }
 
-    /** Records that the buffer holds everything that was published at the given time. */
-    synchronized void currentAt(long nanoTime) {
+    /** Records that the buffer holds everything that was published at one time, or committed before another. */
+    synchronized void currentAt(long nanoTime, long watermark) {
+        buffer().markEnd(watermark);
         currentAt = nanoTime;
     }
 
+    /** Returns how long ago the buffer last held every published event. */
     synchronized Duration staleness() {
         return Duration.ofNanos(platform.nanoTime() - currentAt);
     }

@@ -29,6 +29,9 @@ final class StreamReader implements Worker {
 
     private static final Duration LONGEST_PACING = Duration.ofSeconds(5);
 
+    /** Limits the queries for the watermark while each publication wakes the reader. */
+    private static final Duration WATERMARK_INTERVAL = Duration.ofMillis(100);
+
     private final StreamFeed feed;
     private final Function<String, @Nullable Snapshot> heads;
     private final LogHeads logHeads;
@@ -36,6 +39,8 @@ final class StreamReader implements Worker {
     private final Platform platform;
     private final LogPager pager;
     private final TokenResolver resolver;
+    private final CommitWatermark watermark;
+    private long watermarkDueAt;
 
     /** The last snapshot whose restore or erasure has been handled. */
     private @Nullable Snapshot known;
@@ -62,6 +67,8 @@ final class StreamReader implements Worker {
         this.platform = store.platform();
         this.pager = new LogPager(store, config, feed.stream());
         this.resolver = new TokenResolver(feed, pager, platform);
+        this.watermarkDueAt = platform.nanoTime();
+        this.watermark = new CommitWatermark(watermarkDueAt);
         if (initial != null) {
             restart(initial, Gap.LATE_START);
         }
@@ -96,6 +103,13 @@ final class StreamReader implements Worker {
         NextStep later = NextStep.after(config.settings().pollInterval());
         List<SubscriberCursor> resuming = feed.resuming();
         long begun = platform.nanoTime();
+        // MUST precede the query for the heads, which then cover every event before the watermark.
+        if (known != null && begun - watermarkDueAt >= 0) {
+            watermark.update(logHeads.upstreamWaits(feed.stream()), begun, platform.nanoTime());
+            watermarkDueAt = begun + WATERMARK_INTERVAL.toNanos();
+        } else if (!missing) {
+            later = later.orSooner(NextStep.after(WATERMARK_INTERVAL));
+        }
         Snapshot snapshot = heads.apply(feed.stream());
         if (snapshot == null) {
             if (!missing) {
@@ -114,7 +128,7 @@ final class StreamReader implements Worker {
                 resuming.isEmpty() && !feed.hasDemand() && feed.staleness().compareTo(LONGEST_PACING) < 0;
         boolean current = paced ? isCurrent(snapshot) : readPage(snapshot);
         if (current) {
-            feed.currentAt(begun);
+            feed.currentAt(begun, watermark.get());
         }
         boolean resolved = resolver.resolve(resuming, snapshot);
         return resolved && (current || paced) ? later : NextStep.NOW;

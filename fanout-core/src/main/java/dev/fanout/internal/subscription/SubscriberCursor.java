@@ -34,6 +34,7 @@ final class SubscriberCursor {
 
     private boolean scheduled;
     private long behindSince;
+    private long watermark;
     private long failedAt;
     private @Nullable String failure;
 
@@ -54,6 +55,7 @@ final class SubscriberCursor {
         this.resumeToken = resumeToken;
         this.dispatch = dispatch;
         this.behindSince = platform.nanoTime();
+        this.watermark = behindSince;
     }
 
     @Nullable
@@ -78,6 +80,7 @@ final class SubscriberCursor {
 
     /** Gives up the position. The cursor moves to the end of the buffer when the gap is announced. */
     void skipToEnd(Gap reason) {
+        updateWatermark();
         if (!scheduled && position != null) {
             behindSince = platform.nanoTime();
         }
@@ -138,6 +141,7 @@ final class SubscriberCursor {
                 passed.pass(event);
             }
         }
+        updateWatermark();
         scheduled = next != null;
         feed.reached(index);
         return next;
@@ -170,6 +174,18 @@ final class SubscriberCursor {
         return gap != null || position == null || window == null
                 ? ResumeTokens.UNKNOWN
                 : window.tokens().encode(position);
+    }
+
+    /** Returns an upper bound for the time since the oldest commit that the subscriber has yet to handle. */
+    Duration staleness() {
+        updateWatermark();
+        return Duration.ofNanos(platform.nanoTime() - watermark);
+    }
+
+    private void updateWatermark() {
+        if (gap == null && position != null && window != null) {
+            watermark = window.buffer().watermarkAt(inFlight == null ? index : index - 1, watermark);
+        }
     }
 
     /** Returns how long the subscriber has had something to handle. */

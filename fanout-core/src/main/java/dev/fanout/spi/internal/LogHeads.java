@@ -2,13 +2,14 @@
 package dev.fanout.spi.internal;
 
 import dev.fanout.spi.Layout.PartitionSet;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
 /**
- * Supports readers that keep their position in memory. Both
+ * Supports readers that keep their position in memory. Its
  * operations need only the appender role.
  */
 public interface LogHeads {
@@ -49,6 +50,15 @@ public interface LogHeads {
 
     /** Reads a stream's state in one statement, or returns empty if there is no such stream. */
     Optional<Snapshot> heads(String stream);
+
+    /**
+     * Reads how long the oldest event has waited at each stage before a stream's log, in one snapshot. The stages are the lane
+     * of the stream that takes the appends, and then each forwarding child and its target's lane.
+     *
+     * @return for each stage, empty if nothing waits, and zero if the time is unknown, as for a child that is detached or has
+     *     parked events. No stages if there is no such stream
+     */
+    List<Optional<Duration>> upstreamWaits(String stream);
 
     /**
      * Reads how far entities are erased.

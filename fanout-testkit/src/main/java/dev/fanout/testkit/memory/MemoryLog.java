@@ -3,6 +3,7 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.spi.Layout;
 import dev.fanout.spi.Log;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.StreamPartition;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Implements {@link Log} in memory. */
 final class MemoryLog implements Log, LogHeads {
@@ -70,6 +72,47 @@ final class MemoryLog implements Log, LogHeads {
                 .at(stream, partition, head - 1)
                 .map(last -> new Head(head, last.committedAt()))
                 .orElse(Head.EMPTY);
+    }
+
+    @Override
+    public List<Optional<Duration>> upstreamWaits(String stream) {
+        return nodeConnection.read(() ->
+                database.layout.layout().stream(stream).map(this::waitsBefore).orElse(List.of()));
+    }
+
+    private List<Optional<Duration>> waitsBefore(Layout.Stream stream) {
+        List<Optional<Duration>> waits = new ArrayList<>();
+        Layout.Attachment child = database.layout.layout().feeding(stream).orElse(null);
+        if (child != null) {
+            Layout.Stream parent = database.layout.stream(child.stream()).orElseThrow();
+            waits.addAll(waitsBefore(parent));
+            waits.add(waitAt(child, parent));
+        } else if (stream.entityTypes().isEmpty()
+                && database.layout.children().stream()
+                        .anyMatch(detached -> detached.attachment().target().orElse(-1) == stream.no())) {
+            waits.add(Optional.of(Duration.ZERO));
+        }
+        waits.add(longestWait(database.outbox.rows(stream.lane()).stream().map(OutboxTable.OutboxRow::writtenAt)));
+        return waits;
+    }
+
+    private Optional<Duration> waitAt(Layout.Attachment child, Layout.Stream parent) {
+        if (database.parked.entities(child, false).stream()
+                .anyMatch(entity -> !database.parked.events(child, entity).isEmpty())) {
+            return Optional.of(Duration.ZERO);
+        }
+        return longestWait(IntStream.range(0, parent.partitions())
+                .mapToObj(partition -> database.log.from(
+                        new StreamPartition(parent.no(), partition),
+                        database.cursors.cursor(child, partition).position()))
+                .flatMap(pending -> pending.stream().limit(1))
+                .map(LogTable.LogRow::committedAt));
+    }
+
+    private Optional<Duration> longestWait(Stream<Instant> arrivals) {
+        Instant now = database.clock.instant();
+        return arrivals.min(Instant::compareTo)
+                .map(oldest -> oldest.isBefore(now) ? Duration.between(oldest, now) : Duration.ZERO);
     }
 
     @Override

@@ -127,6 +127,20 @@ public final class PostgresLog implements Log, LogHeads {
     }
 
     @Override
+    public List<Optional<Duration>> upstreamWaits(String stream) {
+        String sql = storeContext.statements().chain("jdbc/plan-by-index", "log/read-upstream-waits");
+        return storeContext.connectionRunner().autocommit("reading the lag before a stream", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                Parameters.of(statement).add(stream);
+                return MultiResults.of(statement)
+                        .skip(1)
+                        .all(row -> Optional.ofNullable(row.getObject(1, Long.class))
+                                .map(micros -> Duration.of(micros, ChronoUnit.MICROS)));
+            }
+        });
+    }
+
+    @Override
     public Map<Long, Long> erasedUpTo(Map<Long, Long> from) {
         String sql = storeContext.statements().chain("jdbc/plan-by-index", "log/read-erased-up-to");
         return storeContext.connectionRunner().autocommit("reading erased versions", connection -> {
