@@ -69,6 +69,9 @@ final class CursorThrottle {
 
     /** Returns whether events are known to wait for permits, so that reading them again would be in vain. */
     boolean mustWait() {
+        if (bucket != null) {
+            bucket.dropExpired(ticket);
+        }
         return pending > 0 && !request(pending);
     }
 
@@ -99,6 +102,7 @@ final class CursorThrottle {
         TokenBucket current = limiter == null ? null : limiter.childBucket(child, rebuilding);
         if (current != bucket) {
             bucket = current;
+            invoker.excludeUnreadEvents(current != null);
             ticket = new TokenBucket.Ticket();
         }
         boolean granted = current == null || current.request(ticket, events);
@@ -172,6 +176,13 @@ final class CursorThrottle {
                     spec.kind() == ChildSpec.Kind.STREAM ? taken : (int) (invoker.eventsPassed() - passedBefore));
         }
         taken = 0;
+    }
+
+    /** Returns the permits of a step that found nothing due, so that another partition can use them. */
+    void returnUnused() {
+        if (pending == 0) {
+            close();
+        }
     }
 
     /** Leaves the queue, and returns any permits that were set aside. */

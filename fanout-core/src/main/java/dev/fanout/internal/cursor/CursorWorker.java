@@ -305,6 +305,9 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
             cursorReporter.stepFailed(failure);
             throw failure;
         } finally {
+            if (!redeliveryTimeSlicer.isRequested()) {
+                throttle.returnUnused();
+            }
             cursorState.trimCache(context.logCache().cursors());
         }
     }

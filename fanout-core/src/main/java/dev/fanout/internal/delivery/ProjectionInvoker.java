@@ -25,6 +25,7 @@ public final class ProjectionInvoker {
     private final HangListener hangListener;
     private final int incarnation;
     private final AtomicLong eventsPassed = new AtomicLong();
+    private volatile boolean excludesUnread;
 
     /** Creates the invoker of a partition. Delivered events carry the given database incarnation. */
     public ProjectionInvoker(Platform platform, Duration timeout, HangListener hangListener, int incarnation) {
@@ -62,7 +63,8 @@ public final class ProjectionInvoker {
         try (CallWatchdog callWatchdog = new CallWatchdog(platform, timeout, idleTimeLeft, hangListener)) {
             callWatchdog.begin();
             try {
-                DeliveryResult deliveryResult = apply(delivered(events), projection);
+                DeliveryResult deliveryResult =
+                        apply(delivered(events), excludesUnread ? some -> applyTracked(some, projection) : projection);
                 return callWatchdog.end() && deliveryResult.failure() != null
                         ? deliveryResult.withCause(callWatchdog.timeoutException(null))
                         : deliveryResult;
@@ -97,6 +99,20 @@ public final class ProjectionInvoker {
         return incarnation == 0
                 ? events
                 : events.stream().map(event -> event.in(incarnation)).toList();
+    }
+
+    private List<Outcome> applyTracked(List<Event> events, ProjectionCall projection) throws Exception {
+        ReadTrackingList tracked = new ReadTrackingList(events);
+        List<Outcome> outcomes = projection.apply(tracked);
+        if (outcomes != null) {
+            eventsPassed.addAndGet(Math.min(0, Math.max(outcomes.size(), tracked.readUpTo()) - events.size()));
+        }
+        return outcomes;
+    }
+
+    /** Sets whether {@link #eventsPassed()} leaves out the events behind a failure that the projection has not read. */
+    public void excludeUnreadEvents(boolean exclude) {
+        excludesUnread = exclude;
     }
 
     /** Returns the number of events in all calls so far. */

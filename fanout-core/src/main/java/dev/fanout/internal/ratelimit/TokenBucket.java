@@ -15,11 +15,15 @@ import java.util.Set;
  *
  * <p>The store keeps a schedule per limit, as in the generic cell rate algorithm. An empty bucket reserves the next
  * interval of that schedule, and receives the interval's permits when it starts. Intervals do not overlap, so the rate
- * holds for any number of processes and across restarts. A process that dies loses one reservation.
+ * holds for any number of processes and across restarts.
  *
  * <p>A full reservation covers a fifth of a second, or one permit if that takes longer. A saturated limit therefore costs
  * five writes a second, whatever the rate and the number of processes. A process with little traffic reserves less,
  * about once a second, so that it holds few unused permits.
+ *
+ * <p>A process that stops loses its reservation. Below five permits a second, a bucket therefore reserves an interval only
+ * when that is about to start: otherwise a crash loop would reserve ever later intervals, and use none. After each interval
+ * that goes to another process, the bucket asks 100 ms earlier, so that the processes take turns.
  *
  * <p>Callers that wait are served in order of arrival, with equal shares.
  */
@@ -32,8 +36,14 @@ public final class TokenBucket {
     /** A waiting caller asks at least every second. One that stays silent for this long has stopped. */
     private static final long ABANDONED_AFTER = 3 * SECOND;
 
-    /** Permits that are offered and not used for this long expire, which limits the burst after an idle time. */
-    private static final long EXPIRE_AFTER = 5 * SECOND;
+    /** Permits expire this long after the start of their interval. Used later, they would add to those of other intervals. */
+    private static final long EXPIRE_AFTER = 2 * SECOND;
+
+    private static final Duration LEAD_PER_TURN = Duration.ofMillis(100);
+    private static final Duration TIMER_TOLERANCE = Duration.ofMillis(20);
+
+    /** After this many refusals a bucket accepts any interval, because a node of an earlier release always reserves ahead. */
+    private static final int MAX_REFUSALS = 16;
 
     private static final long EVICT_AFTER = Duration.ofMinutes(10).toNanos();
 
@@ -54,13 +64,18 @@ public final class TokenBucket {
     private boolean reserved;
     private int size;
     private long startsAt;
-    private long usedAt;
+    private long expiresAt;
+    private int refusals;
+    private long retryAt;
+
+    private boolean expiredUnused;
 
     /** A caller's place in the queue, and the permits that are set aside for it. Guarded by the bucket's lock. */
     public static final class Ticket {
         private int wanted;
         private int granted;
         private long askedAt;
+        private long expiresAt;
     }
 
     TokenBucket(Target target, Rate rate, RateLimitRecords records, Platform platform) {
@@ -71,7 +86,8 @@ public final class TokenBucket {
         long reservations = RESERVATIONS_PER_SECOND * rate.period().toSeconds();
         this.fullSize = (int) ((rate.events() + reservations - 1) / reservations);
         this.startsAt = platform.nanoTime();
-        this.usedAt = startsAt;
+        this.retryAt = startsAt;
+        this.expiresAt = startsAt;
     }
 
     Rate rate() {
@@ -93,10 +109,19 @@ public final class TokenBucket {
     /** Takes up to {@code wanted} of the permits that are set aside for a caller, and returns the rest to the bucket. */
     public synchronized int collect(Ticket ticket, int wanted) {
         int taken = Math.min(wanted, ticket.granted);
-        add(ticket.granted - taken);
+        if (!hasPassed(ticket.expiresAt)) {
+            add(ticket.granted - taken);
+        }
         ticket.granted = 0;
         waiting.remove(ticket);
         return taken;
+    }
+
+    /** Drops the permits that were set aside for a caller, if it has returned too late. */
+    public synchronized void dropExpired(Ticket ticket) {
+        if (hasPassed(ticket.expiresAt)) {
+            ticket.granted = 0;
+        }
     }
 
     /** Takes up to {@code wanted} permits without a place in the queue. Returns 0 if the caller has to wait. */
@@ -109,9 +134,6 @@ public final class TokenBucket {
     /** Returns unused permits. If the caller has used more than it took, the next reservations pay for the excess. */
     public synchronized void settle(int taken, int used) {
         add(taken - used);
-        if (used > 0) {
-            usedAt = platform.nanoTime();
-        }
     }
 
     /** Returns the time until more permits may be available; zero if there are some, or if they can be reserved now. */
@@ -123,18 +145,18 @@ public final class TokenBucket {
         if (reserved) {
             return Duration.ofNanos(Math.max(0, startsAt - platform.nanoTime()));
         }
-        return reserving ? RESERVING_WAIT : Duration.ZERO;
+        return reserving ? RESERVING_WAIT : Duration.ofNanos(Math.max(0, retryAt - platform.nanoTime()));
     }
 
     /** Returns whether a request would make a reservation. */
     public synchronized boolean needsReservation() {
         refill();
-        return permits <= 0 && !reserved && !reserving;
+        return permits <= 0 && !reserved && !reserving && hasPassed(retryAt);
     }
 
     synchronized boolean isUnused() {
         long now = platform.nanoTime();
-        return now - usedAt > EVICT_AFTER && now - startsAt > EVICT_AFTER;
+        return now - retryAt > EVICT_AFTER && now - startsAt > EVICT_AFTER;
     }
 
     private synchronized boolean enqueue(Ticket ticket, int wanted) {
@@ -148,15 +170,21 @@ public final class TokenBucket {
         return ticket.granted > 0;
     }
 
+    private boolean hasPassed(long time) {
+        return platform.nanoTime() - time >= 0;
+    }
+
     private void refill() {
-        long now = platform.nanoTime();
-        if (reserved && now - startsAt >= 0) {
+        if (reserved && hasPassed(startsAt)) {
             reserved = false;
+            expiredUnused = false;
             add(size);
-            // Counts from now, not from the start: a caller that polls rarely would find only expired permits.
-            usedAt = now;
-        } else if (permits > 0 && now - usedAt > EXPIRE_AFTER) {
+            expiresAt = startsAt + EXPIRE_AFTER;
+        }
+        if (permits > 0 && hasPassed(expiresAt)) {
             permits = 0;
+            expiredUnused = true;
+            retryAt = platform.nanoTime();
         }
     }
 
@@ -175,6 +203,7 @@ public final class TokenBucket {
         while (permits > 0 && tickets.hasNext()) {
             Ticket ticket = tickets.next();
             ticket.granted = Math.min(ticket.wanted, (permits - 1) / waiting.size() + 1);
+            ticket.expiresAt = expiresAt;
             permits -= ticket.granted;
             tickets.remove();
         }
@@ -183,26 +212,52 @@ public final class TokenBucket {
     /** Queries the store outside the lock, so that other callers need not wait for it. */
     private void reserve(int wanted) {
         int next;
+        long age;
+        boolean cancels;
+        Duration horizon;
         synchronized (this) {
             if (!needsReservation()) {
                 return;
             }
             reserving = true;
-            long predicted = platform.nanoTime() - startsAt < SECOND ? 2L * size : size / 2;
+            age = platform.nanoTime() - startsAt;
+            // A claim that found no due item must not cost the rest of a long interval.
+            cancels = expiredUnused && age < rate.period().toNanos() / rate.events();
+            expiredUnused = false;
+            horizon = rate.eventsPerSecond() >= RESERVATIONS_PER_SECOND || refusals >= MAX_REFUSALS
+                    ? null
+                    : lead().plus(TIMER_TOLERANCE);
+            long predicted = age < SECOND ? 2L * size : size / 2;
             long queued = waiting.stream().mapToLong(ticket -> ticket.wanted).sum();
             next = (int) Math.min(fullSize, Math.max(predicted, Math.max(wanted, queued) - permits));
         }
         try {
-            Duration wait = records.reserve(target, rate, next);
+            if (cancels) {
+                records.cancel(target, Duration.ofNanos(age - SECOND));
+            }
+            Duration wait = horizon == null
+                    ? records.reserve(target, rate, next)
+                    : records.reserve(target, rate, next, horizon);
             synchronized (this) {
-                size = next;
-                startsAt = platform.nanoTime() + Math.max(0, wait.toNanos());
-                reserved = true;
+                if (horizon != null && wait.compareTo(horizon) > 0) {
+                    refusals++;
+                    retryAt = platform.nanoTime() + wait.minus(lead()).toNanos();
+                } else {
+                    refusals = 0;
+                    size = next;
+                    startsAt = platform.nanoTime() + Math.max(0, wait.toNanos());
+                    reserved = true;
+                }
             }
         } finally {
             synchronized (this) {
                 reserving = false;
             }
         }
+    }
+
+    /** Returns how long before the start of an interval this bucket asks for it. */
+    private Duration lead() {
+        return LEAD_PER_TURN.multipliedBy(Math.max(0, refusals - 1));
     }
 }

@@ -48,13 +48,27 @@ public interface RateLimitRecords {
     boolean remove(Target target, Source source);
 
     /**
-     * Appends a reservation to a schedule. It lasts {@code permits / rate}, and starts when the previous one ends, or now
-     * if that was more than {@link #CATCH_UP} ago. Reservations at another rate delay it by at most {@link #CATCH_UP}.
+     * Appends a reservation to a schedule, unless it would start after the horizon. It lasts {@code permits / rate}, and
+     * starts when the previous one ends, or now if that was more than {@link #CATCH_UP} ago.
+     *
+     * <p>A previous reservation at another rate ends one permit of this rate after its start, or after up to {@link
+     * #CATCH_UP} if that is longer. If it starts more than {@link #THROTTLED_FOR} from now, its holder will drop it, so
+     * it ends after {@link #CATCH_UP}.
      *
      * @param target a child, its rebuild or a single instance
-     * @return the time until the reservation starts; negative if it has started
+     * @param horizon whole milliseconds
+     * @return the time until the reservation starts; negative if it has started. If that exceeds the horizon, nothing is
+     *     reserved
      */
-    Duration reserve(Target target, Rate rate, int permits);
+    Duration reserve(Target target, Rate rate, int permits, Duration horizon);
+
+    /** Appends a reservation, however late it starts. */
+    default Duration reserve(Target target, Rate rate, int permits) {
+        return reserve(target, rate, permits, Duration.ofDays(36_500));
+    }
+
+    /** Cancels a schedule's last reservation, provided that it started at least {@code age} ago. */
+    void cancel(Target target, Duration age);
 
     /** Deletes schedules whose last reservation ended over a minute ago. */
     void sweep();

@@ -7,6 +7,7 @@ import dev.fanout.RateLimits.Target;
 import dev.fanout.spi.internal.RateLimitRecords;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Supplier;
 
 /** One process's access to the {@link RateLimitTable}. */
 final class MemoryRateLimits implements RateLimitRecords {
@@ -51,9 +52,18 @@ final class MemoryRateLimits implements RateLimitRecords {
     }
 
     @Override
-    public Duration reserve(Target target, Rate rate, int permits) {
-        return nodeConnection.writeAsync(
-                () -> database.rateLimits.reserve(target, rate, permits, database.clock.instant()));
+    public Duration reserve(Target target, Rate rate, int permits, Duration horizon) {
+        Supplier<Duration> reserve =
+                () -> database.rateLimits.reserve(target, rate, permits, horizon, database.clock.instant());
+        return rate.eventsPerSecond() < 1 ? nodeConnection.write(reserve) : nodeConnection.writeAsync(reserve);
+    }
+
+    @Override
+    public void cancel(Target target, Duration age) {
+        nodeConnection.writeAsync(() -> {
+            database.rateLimits.cancel(target, age, database.clock.instant());
+            return true;
+        });
     }
 
     @Override

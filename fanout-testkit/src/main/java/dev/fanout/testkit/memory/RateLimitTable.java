@@ -10,6 +10,7 @@ import dev.fanout.spi.internal.RateLimitRecords;
 import dev.fanout.spi.internal.RateLimitRecords.Source;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,7 +25,12 @@ final class RateLimitTable {
 
     private record Row(Rate rate, long stamp) {}
 
-    private record Schedule(Instant reservedAt, Duration endsIn, Rate rate, Instant throttledUntil) {}
+    private record Schedule(Instant reservedAt, Duration startsIn, Duration length, Rate rate, Instant throttledUntil) {
+
+        Duration startsAfter(Instant now) {
+            return now.isBefore(reservedAt) ? startsIn : startsIn.minus(Duration.between(reservedAt, now));
+        }
+    }
 
     private final Map<Key, Row> rows = new LinkedHashMap<>();
     private final Map<Target, Schedule> schedules = new HashMap<>();
@@ -106,37 +112,52 @@ final class RateLimitTable {
         removeChildren(child::equals);
     }
 
-    Duration reserve(Target target, Rate rate, int permits, Instant now) {
+    Duration reserve(Target target, Rate rate, int permits, Duration horizon, Instant now) {
         Schedule last = schedules.get(target);
         Duration wait = last == null ? Duration.ZERO : waitAfter(last, rate, now);
         Instant latest = now.plus(RateLimitRecords.THROTTLED_FOR);
         Instant before = throttledUntil(target);
         Instant throttledUntil = wait.toNanos() > 0 ? latest.plus(wait) : before.isBefore(latest) ? before : latest;
         Duration length = rate.period().multipliedBy(permits).dividedBy(rate.events());
-        undoLog.put(schedules, target, new Schedule(now, wait.plus(length), rate, throttledUntil));
+        Duration startsIn = wait;
+        if (last != null && wait.compareTo(horizon) > 0) {
+            startsIn = Collections.min(List.of(last.startsAfter(now), wait));
+            length = wait.minus(startsIn);
+        }
+        undoLog.put(schedules, target, new Schedule(now, startsIn, length, rate, throttledUntil));
         return wait;
     }
 
     private static Duration waitAfter(Schedule last, Rate rate, Instant now) {
-        Duration endsIn = endsIn(last, now);
-        if (endsIn.compareTo(RateLimitRecords.CATCH_UP.negated()) < 0) {
-            return Duration.ZERO;
+        Duration startsIn = last.startsAfter(now);
+        Duration endsIn = startsIn.plus(last.length());
+        if (last.rate().eventsPerSecond() != rate.eventsPerSecond() && !hasLapsed(endsIn)) {
+            Duration kept = Collections.min(List.of(last.length(), RateLimitRecords.CATCH_UP));
+            endsIn = startsIn.compareTo(RateLimitRecords.THROTTLED_FOR) > 0
+                    ? RateLimitRecords.CATCH_UP
+                    : startsIn.plus(Collections.max(List.of(kept, rate.period().dividedBy(rate.events()))));
         }
-        return last.rate().eventsPerSecond() != rate.eventsPerSecond()
-                        && endsIn.compareTo(RateLimitRecords.CATCH_UP) > 0
-                ? RateLimitRecords.CATCH_UP
-                : endsIn;
+        return hasLapsed(endsIn) ? Duration.ZERO : endsIn;
     }
 
-    private static Duration endsIn(Schedule schedule, Instant now) {
-        return now.isBefore(schedule.reservedAt())
-                ? schedule.endsIn()
-                : schedule.endsIn().minus(Duration.between(schedule.reservedAt(), now));
+    private static boolean hasLapsed(Duration endsIn) {
+        return endsIn.plus(RateLimitRecords.CATCH_UP).isNegative();
+    }
+
+    void cancel(Target target, Duration age, Instant now) {
+        Schedule last = schedules.get(target);
+        if (last != null && !last.reservedAt().plus(last.startsIn()).plus(age).isAfter(now)) {
+            undoLog.put(
+                    schedules,
+                    target,
+                    new Schedule(
+                            last.reservedAt(), last.startsIn(), Duration.ZERO, last.rate(), last.throttledUntil()));
+        }
     }
 
     void sweep(Instant now) {
         Map.copyOf(schedules).forEach((target, schedule) -> {
-            if (endsIn(schedule, now).plusMinutes(1).isNegative()) {
+            if (schedule.startsAfter(now).plus(schedule.length()).plusMinutes(1).isNegative()) {
                 undoLog.remove(schedules, target);
             }
         });

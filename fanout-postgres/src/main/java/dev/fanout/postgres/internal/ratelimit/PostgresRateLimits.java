@@ -21,7 +21,7 @@ import java.util.Optional;
 
 /**
  * Stores rate limits and their schedules. Each write is one round trip, so a process that stalls holds no lock. A
- * reservation commits asynchronously: losing it only repeats a fraction of a second's permits.
+ * reservation commits asynchronously if losing it repeats at most a second's permits.
  */
 public final class PostgresRateLimits implements RateLimitRecords {
 
@@ -96,15 +96,34 @@ public final class PostgresRateLimits implements RateLimitRecords {
     }
 
     @Override
-    public Duration reserve(Target target, Rate rate, int permits) {
+    public Duration reserve(Target target, Rate rate, int permits, Duration horizon) {
+        boolean durable = rate.eventsPerSecond() < 1;
         return transactions.run("reserving permits", (connection, opening, openingResults) -> {
-            String sql = statements.chain(opening, "ratelimit/reserve-permits");
+            String sql = durable
+                    ? statements.chain(opening, "queue/commit-locally", "ratelimit/reserve-permits")
+                    : statements.chain(opening, "ratelimit/reserve-permits");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                Parameters parameters =
-                        begin(statement).add((int) CATCH_UP.toMillis()).add((int) THROTTLED_FOR.toMillis());
+                Parameters parameters = begin(statement)
+                        .add((int) CATCH_UP.toMillis())
+                        .add((int) THROTTLED_FOR.toMillis())
+                        .add(horizon.toMillis());
                 add(add(parameters, target).add(permits), rate);
                 return Duration.of(
-                        MultiResults.of(statement).skip(openingResults).number(), ChronoUnit.MICROS);
+                        MultiResults.of(statement)
+                                .skip(openingResults + (durable ? 1 : 0))
+                                .number(),
+                        ChronoUnit.MICROS);
+            }
+        });
+    }
+
+    @Override
+    public void cancel(Target target, Duration age) {
+        transactions.run("cancelling a reservation", (connection, opening, openingResults) -> {
+            String sql = statements.chain(opening, "ratelimit/cancel-reservation");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                add(begin(statement), target).add(age.toMillis());
+                return statement.execute();
             }
         });
     }
