@@ -42,6 +42,42 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** Rate limits and their schedules. */
+    @Nested
+    class RateLimiting extends RateLimitContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
+    /** The queries of subscriptions. */
+    @Nested
+    class Subscribing extends LogHeadContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
+    /** The progress and findings of audits. */
+    @Nested
+    class Auditing extends AuditContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
+    /** Node versions and table sizes. */
+    @Nested
+    class InspectingSchema extends InspectionContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** Idempotency keys. */
     @Nested
     class Deduplicating extends KeyContract<T> {

@@ -76,8 +76,15 @@ final class Generator {
         Generator generator = new Generator(seed);
         List<Operation> operations = new ArrayList<>(generator.beginning());
         int length = 15 + generator.dice.below(40);
+        Dice extras = new Dice(~seed);
         for (int i = 0; i < length; i++) {
             operations.addAll(generator.some());
+            if (extras.rarely()) {
+                operations.add(
+                        extras.below(3) == 0
+                                ? new ReadHeads(extras.pick(List.of("assets", "copies")))
+                                : RateOperation.draw(extras));
+            }
         }
         operations.addAll(generator.ending());
         return operations;

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.tests.differential;
+
+import dev.fanout.spi.Log;
+import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.LogHeads;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/** Reads what a subscription needs to know about a stream. */
+record ReadHeads(String stream) implements Operation {
+
+    @Override
+    public <T> String on(Side<T> side) {
+        LogHeads heads = side.store.extension(LogHeads.class).orElseThrow();
+        return "waiting "
+                + heads.upstreamWaits(stream).stream().map(Optional::isPresent).toList()
+                + heads.heads(stream)
+                        .map(snapshot -> describe(snapshot, heads, side.store.log()))
+                        .orElse("");
+    }
+
+    private static String describe(LogHeads.Snapshot snapshot, LogHeads heads, Log log) {
+        Map<Long, Long> from = new HashMap<>();
+        log.read(new StreamPartition(snapshot.stream(), 0), 0, 10, 100_000, Duration.ZERO)
+                .records()
+                .forEach(record ->
+                        from.putIfAbsent(record.entityNo(), record.event().version()));
+        return ", sets " + snapshot.setSizes() + ", heads "
+                + snapshot.heads().stream().map(LogHeads.Head::position).toList() + ", erased up to "
+                + heads.erasedUpTo(from).values().stream().sorted().toList();
+    }
+}
