@@ -117,8 +117,7 @@ final class MemoryLog implements Log, LogHeads {
 
     @Override
     public Map<Long, Long> erasedUpTo(Map<Long, Long> from) {
-        return nodeConnection.read(() -> database.log
-                .events()
+        return nodeConnection.read(() -> Stream.concat(database.log.events(), database.outbox.events())
                 .filter(row -> row.version() >= from.getOrDefault(row.entityNo(), Long.MAX_VALUE)
                         && row.event(storeConfig.codec()).erased())
                 .collect(Collectors.toMap(EventRow::entityNo, EventRow::version, Math::max)));

@@ -38,6 +38,7 @@ final class PostgresHost implements Host<Connection> {
             delete from fanout.queue_item; delete from fanout.queue_delivered; delete from fanout.queue_behind; delete from fanout.queue_flight;
             delete from fanout.queue_instance; delete from fanout.queue; delete from fanout.rebuild; delete from fanout.pruned;
             delete from fanout.predecessor;
+            delete from fanout.rate_limit; delete from fanout.rate_schedule;
             delete from fanout.event; delete from fanout.entity; delete from fanout.attachment; delete from fanout.stream;
             delete from fanout.node; delete from fanout.lease; delete from public.host; delete from fanout.incarnation where no > 0;
             update fanout.incarnation set adopted_at = clock_timestamp(), written_by = default;

@@ -10,6 +10,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Fanout;
 import dev.fanout.Filter;
 import dev.fanout.Settings;
+import dev.fanout.Subscription;
 import dev.fanout.postgres.MigrationMode;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
@@ -72,6 +73,18 @@ class PostgresSubscriptionTest {
             });
         }
         assertThat(onSecond.calls.get(0)).isEqualTo("a:3");
+    }
+
+    @Test
+    void an_event_that_waits_for_a_relay_raises_the_staleness() throws Exception {
+        Fanout<Connection> node = open(Engines.BRISK.pollInterval(Duration.ofMillis(50)));
+        save(node, "a");
+        database.execute("update fanout.outbox set written_at = written_at - interval '1 hour'");
+        Subscription subscription = node.subscribe("orders", Filter.anyType(), new Recorder());
+        eventually(() -> assertThat(subscription.staleness()).isBetween(Duration.ofHours(1), Duration.ofHours(2)));
+
+        node.start();
+        eventually(() -> assertThat(subscription.staleness()).isLessThan(Duration.ofMinutes(1)));
     }
 
     @Test
