@@ -50,7 +50,7 @@ final class Intercepted {
         });
     }
 
-    private static Object proxy(Class<?> type, Object target, Interceptor interceptor) {
+    static Object proxy(Class<?> type, Object target, Interceptor interceptor) {
         return Proxy.newProxyInstance(
                 type.getClassLoader(),
                 new Class<?>[] {type},

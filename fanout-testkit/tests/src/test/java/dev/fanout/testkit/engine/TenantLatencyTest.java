@@ -15,8 +15,6 @@ import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Queue;
 import dev.fanout.Settings;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Store;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.spi.VirtualPlatform;
@@ -176,11 +174,10 @@ class TenantLatencyTest {
 
     private Fanout<MemoryTransaction> start(int tripMicros, UnaryOperator<ChildSpec<MemoryTransaction>> kind) {
         trip = micros(tripMicros);
-        Fanout<MemoryTransaction> fanout = Fanout.builder(distant(database.connect(time), time, trip)).stream(
+        Fanout<MemoryTransaction> fanout = Fanout.builder(DistantStore.connect(database, time, trip)).stream(
                         "assets", stream -> stream.entities("asset"))
                 .child("search", child -> kind.apply(child.of("assets")))
-                // No background checkpoints: a step would run inside the slow write, on its thread, and wait for it.
-                .settings(Settings.defaults().slabRecords(SLAB).checkpointInterval(Duration.ZERO))
+                .settings(Settings.defaults().slabRecords(SLAB))
                 .build();
         fanout.start();
         time.pass(Duration.ofSeconds(5));
@@ -240,16 +237,5 @@ class TenantLatencyTest {
             }
             tx.commit();
         }
-    }
-
-    /** It takes its time for what a cursor reads and writes in each step, as one does on the other side of a network. */
-    private static Store<MemoryTransaction> distant(
-            Store<MemoryTransaction> store, VirtualPlatform time, Duration trip) {
-        return Intercepted.store(store, Cursors.class, call -> {
-            if (call.is("gates") || call.is("earlier") || call.is("advance")) {
-                time.pass(trip);
-            }
-            return call.proceed();
-        });
     }
 }
