@@ -354,6 +354,30 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
     }
 
     @Test
+    void earlier_gates_cover_records_that_the_old_owner_delivers_after_a_switch() throws Exception {
+        Attachment before = stored("search").attachment();
+        take("child/search/0");
+        history.begin(BESIDE);
+        complete(running(), take("child/search@1/0"), 0);
+        complete(running(), take("child/search@1/1"), 1);
+        assertThat(history.proceed(take("rebuild/search"), running(), State.FILLING))
+                .isTrue();
+        attachments.sweep(1_000);
+
+        publishThree();
+        store.cursors().delivered(before, Map.of(entityNo(), 2L));
+        Lease next = takeFree("child/search/0");
+        Earlier expected = new Earlier(3, Map.of(entityNo(), 2L));
+        assertThat(earlier(0)).isEqualTo(expected);
+        attachments.sweep(1_000);
+        assertThat(earlier(0)).isEqualTo(expected);
+
+        store.cursors().advance(checkpoint(next, stored("search").attachment(), 3, Counts.NONE));
+        attachments.sweep(1_000);
+        assertThat(earlier(0)).isEqualTo(Earlier.NOTHING);
+    }
+
+    @Test
     void earlier_gates_are_dropped_when_everything_is_to_be_redone() throws Exception {
         deliverAhead();
         history.begin(new Order("search", Form.IN_PLACE, true, true, "00000000000000f3"));

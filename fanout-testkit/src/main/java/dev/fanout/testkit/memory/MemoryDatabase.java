@@ -48,7 +48,8 @@ public final class MemoryDatabase {
     final LogTable log = new LogTable(undoLog);
     final LayoutTable layout = new LayoutTable(undoLog);
     final CursorTable cursors = new CursorTable(undoLog);
-    final PredecessorTable predecessors = new PredecessorTable(undoLog, cursors, layout);
+    final LeaseTable leases = new LeaseTable(undoLog);
+    final PredecessorTable predecessors = new PredecessorTable(undoLog, cursors, layout, log, leases);
     final ParkedTable parked = new ParkedTable(undoLog);
     final ProgressTable progress = new ProgressTable(undoLog);
     final ProblemTable problems = new ProblemTable(undoLog);
@@ -58,7 +59,6 @@ public final class MemoryDatabase {
     final QueueTable queues = new QueueTable(undoLog);
     final ClaimTable claims = new ClaimTable(undoLog, queues);
     final RebuildTable rebuilds = new RebuildTable(undoLog);
-    final LeaseTable leases = new LeaseTable(undoLog);
     final ApplicationTable rows = new ApplicationTable(undoLog);
     final NotificationBus wakes = new NotificationBus();
     private Supplier<CommitFate> fates = () -> CommitFate.ANSWERED;

@@ -7,6 +7,7 @@ import dev.fanout.spi.Cursors.Aside;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Layout;
+import dev.fanout.spi.Lease;
 import dev.fanout.spi.Repartitioning;
 import dev.fanout.testkit.simulation.PartitionLog.Entry;
 import java.util.ArrayList;
@@ -85,6 +86,9 @@ final class AttachmentModel {
     /** An event whose effect (forwarding or a database write) was committed with a checkpoint. */
     record CommittedEffect(int partition, long step, Entry entry, OptionalInt forwardedTo) {}
 
+    /** A successful projection call, with the attachment's disturbance count at that time. */
+    record Acknowledgement(Lease lease, long disturbances) {}
+
     /** The outcomes of an entity's events by version, each with the disturbance count or the position. */
     static final class EntityModel {
         int partition;
@@ -101,6 +105,7 @@ final class AttachmentModel {
         long reportedLate;
 
         final NavigableMap<Long, Long> acknowledged = new TreeMap<>();
+        final Map<Long, Acknowledgement> calls = new HashMap<>();
         final NavigableMap<Long, Long> parked = new TreeMap<>();
         final Set<Long> failed = new TreeSet<>();
         final Set<Long> discarded = new TreeSet<>();
@@ -261,6 +266,17 @@ final class AttachmentModel {
         return previous != null
                 && (previous.entityModel(entry.entityNo()).gate >= entry.version()
                         || previous.receivedBeforeRebuild(entry));
+    }
+
+    /** Returns whether a predecessor applied an event, checkpointed or not, and no fault since permits a repeat. */
+    boolean wasHandedOver(Entry entry, LeaseModel leases) {
+        AttachmentModel previous = predecessor;
+        if (previous == null) {
+            return false;
+        }
+        Acknowledgement call = previous.entityModel(entry.entityNo()).calls.get(entry.version());
+        return (call != null && call.disturbances() == previous.disturbances && !leases.wasLost(call.lease()))
+                || previous.wasHandedOver(entry, leases);
     }
 
     /** Returns whether the child may know of a delivery made before the rebuild. */

@@ -48,6 +48,9 @@ final class DeliveryChecker {
             checkReplayFlag(target, source, entry, replayed);
         }
         if (leaseModel.holds(lease)) {
+            if (!replayed && target.wasHandedOver(entry, leaseModel)) {
+                violations.violated(Invariant.REPLAYS, target + " received " + entry + " as new again without a fault");
+            }
             checkRedelivery(target, lease, entry);
             if (!target.child.isTransactional() && !partitionModel.mayBeStale) {
                 checkOrder(target, partitionModel, entry);

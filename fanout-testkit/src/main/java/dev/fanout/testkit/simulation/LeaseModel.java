@@ -25,6 +25,11 @@ final class LeaseModel {
     /** Leases that had expired when a call returned and have not been renewed since. */
     private final Set<Lease> expired = new HashSet<>();
 
+    /** The last lease taken on each resource, until its node releases it. A revocation does not end it. */
+    private final Map<String, Lease> unreleased = new HashMap<>();
+
+    private final Set<Lease> lost = new HashSet<>();
+
     private record Holder(long token, long node, long ownerChanges) {}
 
     LeaseModel(ViolationReporter violations) {
@@ -58,6 +63,7 @@ final class LeaseModel {
 
     void nodeRemoved(long node) {
         heartbeats.remove(node);
+        unreleased.values().stream().filter(lease -> lease.node() == node).forEach(lost::add);
     }
 
     /** Checks a lease takeover by a node that read the leases at {@code lookedAt}. */
@@ -71,6 +77,15 @@ final class LeaseModel {
                     Invariant.OWNERSHIP, lease + " was taken from node " + before.node() + ", which is alive");
         }
         holders.put(lease.resource(), new Holder(lease.token(), lease.node(), before.ownerChanges() + 1));
+        Lease previous = unreleased.put(lease.resource(), lease);
+        if (previous != null && previous.node() != lease.node()) {
+            lost.add(previous);
+        }
+    }
+
+    /** Returns whether a takeover or a crash ended a lease, so that the next owner did not wait for its worker. */
+    boolean wasLost(Lease lease) {
+        return lost.contains(lease);
     }
 
     /**
@@ -84,6 +99,7 @@ final class LeaseModel {
 
     /** Records a release. After a revocation, the owner releases the lease under the raised token. */
     void released(Lease lease) {
+        unreleased.computeIfPresent(lease.resource(), (resource, held) -> held.node() == lease.node() ? null : held);
         Holder known = holder(lease.resource());
         if (known.token() <= lease.token() && known.node() == lease.node()) {
             holders.put(lease.resource(), new Holder(known.token(), NO_OWNER, known.ownerChanges()));
@@ -123,6 +139,7 @@ final class LeaseModel {
 
     /** Adopts the leases that survived a crash, which can undo a recent takeover. */
     void restored(List<Held> stored) {
+        lost.addAll(unreleased.values());
         Map<String, Held> surviving = new HashMap<>();
         stored.forEach(held -> surviving.put(held.resource(), held));
         holders.replaceAll((resource, known) -> {

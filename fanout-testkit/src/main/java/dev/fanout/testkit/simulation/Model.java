@@ -250,6 +250,7 @@ final class Model {
     void acknowledged(AttachmentModel applier, Lease lease, Entry entry) {
         EntityModel entityModel = applier.entityModel(entry.entityNo());
         entityModel.acknowledged.put(entry.version(), deliveries.redeliveryCauses(applier, lease));
+        entityModel.calls.put(entry.version(), new AttachmentModel.Acknowledgement(lease, applier.disturbances()));
         entityModel.highestAcknowledged = Math.max(entityModel.highestAcknowledged, entry.version());
     }
 
@@ -364,7 +365,8 @@ final class Model {
     /** Records a rejected checkpoint, after which the worker reloads its state. */
     void checkpointRejected(Advance checkpoint) {
         AttachmentModel owner = attached.get(checkpoint.attachment().no());
-        if (owner != null) {
+        // the end of an attachment is no fault, and permits no repeat as new
+        if (owner != null && !owner.isEnded()) {
             owner.disturbed();
             owner.partition(checkpoint.partition()).mayBeStale = false;
         }

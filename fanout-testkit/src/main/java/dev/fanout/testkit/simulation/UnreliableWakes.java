@@ -112,9 +112,16 @@ final class UnreliableWakes implements Wakes {
             deliver(delegate::published);
         }
 
+        /** Arrives late during rebuilds, so that an owner still delivers after its attachment was replaced. */
         @Override
         public void released() {
-            deliver(delegate::released);
+            if (context.isInjectingFaults()
+                    && context.model().current().stream().anyMatch(AttachmentModel::isBackfilled)
+                    && context.random().nextInt(4) > 0) {
+                process.schedule(context.randomDuration(Duration.ofSeconds(2)), () -> deliver(delegate::released));
+            } else {
+                deliver(delegate::released);
+            }
         }
 
         @Override

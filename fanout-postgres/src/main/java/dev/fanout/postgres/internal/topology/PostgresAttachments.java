@@ -338,6 +338,7 @@ public final class PostgresAttachments implements Attachments, DeclaredDelays, F
 
     @Override
     public Swept sweep(int limit) {
+        remove("closing the ranges of previous attachments", "topology/close-predecessors", limit);
         long rows = remove("sweeping previous attachments", "topology/sweep-predecessors", limit);
         for (int orphan : orphans()) {
             rows += connectionRunner.<Long, RuntimeException>transaction(

@@ -2,9 +2,10 @@
 -- reaches the current end of the log. The gates identify events delivered ahead of the cursor, which are redelivered as replays.
 -- A cursor at the end needs none, unless the child needs a rebuild: a stream repeats all events when its publishing child is
 -- attached again.
--- MUST run after the child's tokens are locked, or events beyond that end could still be delivered.
+-- A partition's owner delivers until it learns of the change, also records that are published later. Its range therefore stays open
+-- (the largest bigint) until close-predecessors.sql ends it. MUST run after the child's tokens are raised, so that no owner is missed.
 -- Parameters: 1 previous attachment · 2 the same · 3 attachment
--- Reads: attachment, stream, predecessor; cursor and log, one backward probe of the primary key per partition
+-- Reads: attachment, stream, predecessor, lease; cursor and log, one backward probe of the primary key per partition
 -- Writes: predecessor · Locks: the new rows
 insert into ${schema}.predecessor (attachment, partition, before, until)
 select a.no, p.partition, b.before, b.until
@@ -15,9 +16,8 @@ select a.no, p.partition, b.before, b.until
                       where c.attachment = a.no and c.partition = p.partition
                       order by c.step desc limit 1) c
  cross join lateral (
-    select ?::integer as before, coalesce((select l.position + 1 from ${schema}.log l
-                                            where l.stream = s.no and l.partition = p.partition
-                                            order by l.position desc limit 1), 0) as until
+    select ?::integer as before, case when ${include:has-revoked-owner} then 9223372036854775807
+                                      else ${include:log-end} end as until
     union all
     select e.before, e.until from ${schema}.predecessor e where e.attachment = ? and e.partition = p.partition
  ) b

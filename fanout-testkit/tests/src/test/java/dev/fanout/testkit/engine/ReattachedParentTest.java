@@ -88,14 +88,7 @@ class ReattachedParentTest {
         drain();
 
         assertThat(serving().contents()).isEqualTo(everything());
-        Map<String, List<Long>> asNew = asNew();
-        if (beside) {
-            // Version 4 can be in flight during the switch, and then both generations receive it as new.
-            asNew.values().stream()
-                    .filter(all -> all.indexOf(4L) != all.lastIndexOf(4L))
-                    .forEach(all -> all.remove(Long.valueOf(4)));
-        }
-        assertThat(asNew).isEqualTo(everything());
+        assertThat(asNew()).isEqualTo(everything());
     }
 
     @Test
