@@ -29,6 +29,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Inspector} on an engine's store. */
@@ -227,6 +228,6 @@ public final class DefaultInspector implements Inspector {
 
     @Override
     public List<Status.Problem> problems(Status status) {
-        return new ProblemFinder(engine, Objects.requireNonNull(status, "status")).find(queues());
+        return new ProblemFinder(engine, Objects.requireNonNull(status, "status")).find(this::queues);
     }
 }

@@ -4,6 +4,7 @@ package dev.fanout.internal.admin;
 import static dev.fanout.internal.admin.ProblemText.backlog;
 import static dev.fanout.internal.admin.ProblemText.duration;
 
+import dev.fanout.ChildSpec;
 import dev.fanout.Queue;
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
@@ -14,11 +15,13 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.ItemRetries.Stalled;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -44,6 +47,7 @@ final class ProblemFinder {
             "lost_records",
             "needs_rebuild",
             "queue_filter_failing",
+            "queue_items_stalled",
             "parked_events",
             "dead_queue_items",
             OTHER,
@@ -58,6 +62,7 @@ final class ProblemFinder {
 
     private final Store<?> store;
     private final Status status;
+    private final Duration late;
     private final Survey survey;
     private final List<Node> silent;
     private final List<Node> live;
@@ -66,6 +71,7 @@ final class ProblemFinder {
     ProblemFinder(Engine<?> engine, Status status) {
         this.store = engine.requireOpen();
         this.status = status;
+        this.late = engine.engineConfig().lagLimits().late();
         this.survey = store.leases().survey();
         this.silent = engine.silentNodeFinder()
                 .observe(survey.nodes(), store.platform().nanoTime());
@@ -73,11 +79,11 @@ final class ProblemFinder {
         live.removeAll(silent);
     }
 
-    List<Problem> find(List<Queue.Statistics> queues) {
+    List<Problem> find(Supplier<List<Queue.Statistics>> queues) {
         checkNodes();
         status.lanes().forEach(this::checkLane);
         checkChildren();
-        queues.forEach(queue -> problems.addAll(QueueProblems.find(queue, survey.layout())));
+        checkQueues(queues);
         if (status.deaf()) {
             problems.add(new Problem(
                     "listen_down",
@@ -151,6 +157,34 @@ final class ProblemFinder {
                                 + " last polled " + duration(silence) + " ago")
                         .orElse("no node runs the relay"),
                 live.isEmpty() ? "Start the application." : "Check the nodes' logs, and run `fanout doctor`."));
+    }
+
+    /** An item can die or be requeued between two queries, so the stalled items are read before and after the dead ones. */
+    private void checkQueues(Supplier<List<Queue.Statistics>> statistics) {
+        if (survey.layout().attachments().stream()
+                .noneMatch(child -> child.kind().equals(ChildSpec.Kind.QUEUE.name()))) {
+            return;
+        }
+        List<Stalled> stalled = new ArrayList<>(QueueProblems.readStalled(store, late));
+        List<Queue.Statistics> queues = statistics.get();
+        if (queues.stream().anyMatch(queue -> queue.items() > 0)) {
+            stalled.addAll(QueueProblems.readStalled(store, late));
+        }
+        for (Queue.Statistics queue : queues) {
+            problems.addAll(QueueProblems.find(queue, survey.layout()));
+            for (Stalled items : stalled) {
+                Problem problem = QueueProblems.of(items);
+                if (items.queue().equals(queue.queue()) && !isExplained(problem)) {
+                    problems.add(problem);
+                }
+            }
+        }
+    }
+
+    private boolean isExplained(Problem problem) {
+        return problems.stream()
+                .anyMatch(found -> found.subject().equals(problem.subject())
+                        && (found.kind().equals(problem.kind()) || found.kind().equals("store_down")));
     }
 
     private void checkChildren() {

@@ -10,6 +10,9 @@ import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
 import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.spi.Layout;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.ItemRetries;
+import dev.fanout.spi.internal.ItemRetries.Stalled;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +24,44 @@ final class QueueProblems {
     /** The same threshold as in the alert {@code FanoutQueueUnconsumed}. */
     private static final Duration UNCONSUMED_AFTER = Duration.ofMinutes(5);
 
+    /** In a backlog every item is old, and one or two deliveries are no sign of a stall. */
+    private static final int STALLED_ATTEMPTS = 3;
+
     private QueueProblems() {}
+
+    static List<Stalled> readStalled(Store<?> store, Duration late) {
+        Duration deferred = late.compareTo(UNCONSUMED_AFTER) > 0 ? late : UNCONSUMED_AFTER;
+        return store.extension(ItemRetries.class)
+                .map(retries -> retries.stalled(STALLED_ATTEMPTS, late, deferred))
+                .orElse(List.of());
+    }
+
+    /** A requeued item keeps the kind of a dead one until it succeeds, so that a retry does not end an alert. */
+    static Problem of(Stalled items) {
+        String name = items.queue();
+        String cause = (items.cause().isEmpty()
+                        ? "the consumer keeps deferring or releasing them"
+                        : FailureText.firstLine(items.cause()))
+                + " (oldest in " + describe(items.tenant(), items.instance()) + ")";
+        if (items.requeued()) {
+            return new Problem(
+                    "dead_queue_items",
+                    name,
+                    Severity.WARNING,
+                    name + " is retrying " + count(items.items(), "dead item"),
+                    cause,
+                    "Run `fanout queue depths " + name
+                            + "`. Fix the cause, or discard the items once they are dead again.");
+        }
+        return new Problem(
+                "queue_items_stalled",
+                name,
+                Severity.WARNING,
+                name + " keeps retrying " + count(items.items(), "item") + ", waiting for up to "
+                        + duration(items.age()),
+                cause,
+                "Fix the cause; the consumer retries by itself. Return Outcome.park for an item that can never succeed.");
+    }
 
     static List<Problem> find(Queue.Statistics queue, Layout layout) {
         String name = queue.queue();
@@ -85,7 +125,10 @@ final class QueueProblems {
     }
 
     private static String describe(Queue.Depth instance) {
-        return "instance " + instance.instance()
-                + (instance.tenant().equals(EntityRef.DEFAULT_TENANT) ? "" : " of tenant " + instance.tenant());
+        return describe(instance.tenant(), instance.instance());
+    }
+
+    private static String describe(String tenant, String instance) {
+        return "instance " + instance + (tenant.equals(EntityRef.DEFAULT_TENANT) ? "" : " of tenant " + tenant);
     }
 }

@@ -5,7 +5,10 @@ import dev.fanout.Consumer;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.FanoutListener;
 import dev.fanout.Settings;
+import dev.fanout.Status.Problem;
+import dev.fanout.Status.Severity;
 import dev.fanout.internal.lag.HandlerOutageStatusStore;
+import dev.fanout.internal.lag.StallReporter;
 import dev.fanout.internal.log.QueueItemEventCache;
 import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.internal.runtime.AsyncCalls;
@@ -14,6 +17,7 @@ import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.runtime.WorkerRunner;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.ItemRetries;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +30,9 @@ import java.util.function.Predicate;
 
 /** Manages this process's running consumers, and one {@link ItemClaimer} per queue. Thread-safe. */
 public final class ConsumerManager {
+
+    /** A handler call is reported after this time, or after its lease length if that is longer. */
+    private static final Duration HANGING_AFTER = Duration.ofMinutes(5);
 
     private final Store<?> store;
     private final Settings settings;
@@ -80,7 +87,14 @@ public final class ConsumerManager {
 
     private ItemClaimer open(String queue) {
         return new ItemClaimer(
-                queue, store.claims(), settings, platform, itemEventCache, depthMonitor(queue), rateLimiter);
+                queue,
+                store.claims(),
+                store.extension(ItemRetries.class).orElse(null),
+                settings,
+                platform,
+                itemEventCache,
+                depthMonitor(queue),
+                rateLimiter);
     }
 
     private DepthMonitor depthMonitor(String queue) {
@@ -144,6 +158,16 @@ public final class ConsumerManager {
         return inTime;
     }
 
+    private static Problem hanging(ClaimedItem item, Duration limit) {
+        return new Problem(
+                "queue_handler_hanging",
+                item.queue(),
+                Severity.WARNING,
+                "a handler call for instance " + item.instance() + " of tenant " + item.tenant() + " has run for over "
+                        + limit.toMinutes() + " min",
+                "Find the call in the consumer's thread dump. If it needs that long, raise ConsumerSpec.lease(..).");
+    }
+
     /** One consumer on the platform's threads. */
     private final class RunningConsumer implements Consumer {
 
@@ -151,6 +175,7 @@ public final class ConsumerManager {
         private final ConsumerWorker consumerWorker;
         private final WorkerRunner workerRunner;
         private final WorkerRunner renewal;
+        private final StallReporter hangs;
         private final Runnable signal = this::signal;
 
         RunningConsumer(String queue, String name, ConsumerSpec spec) {
@@ -165,6 +190,9 @@ public final class ConsumerManager {
             this.consumerWorker =
                     new ConsumerWorker(name, itemClaimer, spec, settings, platform, reporter, itemLeases, signal);
             this.workerRunner = new WorkerRunner(platform, consumerWorker, databaseOutageTracker);
+            Duration limit = spec.lease().compareTo(HANGING_AFTER) > 0 ? spec.lease() : HANGING_AFTER;
+            this.hangs = new StallReporter(
+                    store, () -> consumerWorker.runningLongerThan(limit).map(item -> hanging(item, limit)));
         }
 
         private void signal() {
@@ -176,6 +204,7 @@ public final class ConsumerManager {
         }
 
         void begin() {
+            hangs.start();
             itemClaimer.addWakeListener(signal);
             if (open) {
                 workerRunner.signal();
@@ -189,6 +218,7 @@ public final class ConsumerManager {
         }
 
         void stopWorkers() {
+            hangs.stop();
             itemClaimer.removeWakeListener(signal);
             CompletableFuture<Void> unused = CompletableFuture.allOf(workerRunner.stop(), renewal.stop());
         }

@@ -11,7 +11,9 @@ import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.FailureVerdict;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
+import dev.fanout.spi.Claims.Claim;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.internal.ItemRetries.Requeued;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -19,8 +21,10 @@ import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs one consumer: settles handled items, and claims more when handler threads are free.
@@ -37,6 +41,9 @@ final class ConsumerWorker implements Worker {
     private static final Duration FAST_CLAIM = Duration.ofMillis(200);
 
     private static final Duration SLOW_CLAIM = Duration.ofSeconds(1);
+
+    /** Stands for the outcome of an item that a probe has released without calling the handler. */
+    private static final Outcome POSTPONED = Outcome.unknown("postponed by a probe");
 
     private final String name;
     private final ItemClaimer itemClaimer;
@@ -60,6 +67,11 @@ final class ConsumerWorker implements Worker {
     private int emptyClaims;
     private int outagePauses;
     private long pausedUntil;
+
+    /** Whether the last claim found nothing, with no item in flight. */
+    private boolean idle = true;
+
+    private long busySince;
 
     ConsumerWorker(
             String name,
@@ -91,6 +103,11 @@ final class ConsumerWorker implements Worker {
     @Override
     public String name() {
         return name;
+    }
+
+    /** Returns the item of a handler call that has run for longer than a limit. Safe to call from any thread. */
+    Optional<ClaimedItem> runningLongerThan(Duration limit) {
+        return itemDispatcher.runningLongerThan(limit);
     }
 
     /** Requests a stop. The future completes when no item is in flight. */
@@ -156,7 +173,7 @@ final class ConsumerWorker implements Worker {
         long now = platform.nanoTime();
         failureClassifier.postponed(item);
         itemLeases.leased(List.of(item), now);
-        unsettled.add(new Handled(item, Outcome.retry(failureBackoff.delay(item.attempt())), now));
+        unsettled.add(new Handled(item, POSTPONED, now));
         settle();
     }
 
@@ -179,7 +196,10 @@ final class ConsumerWorker implements Worker {
     private NextStep claim() {
         long now = platform.nanoTime();
         // Retries come first, so poison items that are slow to fail could occupy the consumer without any pause.
-        List<Item> untried = failureClassifier.suspectsOutage() ? List.of() : untriedItemProbe.claim();
+        // A consumer that has time to spare reaches untried items anyway, and a probe would only postpone the retries.
+        busySince = idle ? now : busySince;
+        boolean probes = now - busySince >= SLOW_CLAIM.toNanos() && !failureClassifier.suspectsOutage();
+        List<Item> untried = probes ? untriedItemProbe.claim() : List.of();
         if (!untried.isEmpty()) {
             itemLeases.leased(untried, now);
             itemDispatcher.take(untried, null);
@@ -191,6 +211,7 @@ final class ConsumerWorker implements Worker {
                 ? itemClaimer.claim(most, spec.lease())
                 : itemClaimer.claim(spec.tenant(), spec.instance(), most, spec.lease());
         claimedAt = now;
+        idle = items.isEmpty() && itemLeases.isEmpty();
         lastClaimWasFull = items.size() >= claimSize;
         if (items.isEmpty()) {
             claimSize = spec.concurrency(); // leave some of the next items to other consumers
@@ -236,8 +257,12 @@ final class ConsumerWorker implements Worker {
             outagePauses = 0;
             settled(done);
         }
+        Map<Claim, Requeued> requeued = itemClaimer.requeued(unsettled.stream()
+                .filter(one -> !(one.outcome() instanceof Outcome.Retry))
+                .map(Handled::item));
         Map<Settlement, List<ClaimedItem>> others = new LinkedHashMap<>();
-        unsettled.forEach(one -> others.computeIfAbsent(settlement(one), any -> new ArrayList<>())
+        unsettled.forEach(one -> others.computeIfAbsent(
+                        settlement(one, requeued.get(one.item().claim())), any -> new ArrayList<>())
                 .add(one.item()));
         others.forEach((settlement, items) -> {
             settlement.apply(itemClaimer, items);
@@ -257,40 +282,57 @@ final class ConsumerWorker implements Worker {
         unsettled.removeIf(one -> gone.contains(one.item()));
     }
 
-    /** How to settle items that were not acknowledged. */
-    private record Settlement(FailureVerdict verdict, Duration after, String cause) {
-
+    /**
+     * How to settle items that were not acknowledged.
+     *
+     * @param after the pause; null for a counted failure with the usual backoff
+     */
+    private record Settlement(
+            FailureVerdict verdict, @Nullable Duration after, String cause) {
         private void apply(ItemClaimer itemClaimer, List<ClaimedItem> items) {
-            switch (verdict) {
-                case UNDECIDED -> itemClaimer.release(items, after);
-                case COUNTED -> itemClaimer.fail(items, cause);
-                case POISON -> itemClaimer.markDead(items, cause);
+            if (verdict == FailureVerdict.POISON) {
+                itemClaimer.markDead(items, cause);
+            } else if (after == null) {
+                itemClaimer.fail(items, cause);
+            } else {
+                itemClaimer.retry(items, after, verdict == FailureVerdict.COUNTED, cause.isEmpty() ? null : cause);
             }
         }
     }
 
-    private Settlement settlement(Handled handled) {
+    /** The backoff of a requeued item starts again, because its entity's later items wait for it. */
+    private Settlement settlement(Handled handled, @Nullable Requeued requeued) {
         ClaimedItem item = handled.item();
         Outcome outcome = handled.outcome();
         if (outcome instanceof Outcome.Retry retry) {
             return new Settlement(FailureVerdict.UNDECIDED, retry.after(), "");
         }
-        if (outcome instanceof Outcome.Unknown) {
-            return new Settlement(FailureVerdict.UNDECIDED, failureBackoff.delay(item.attempt()), "");
+        String cause = outcome.equals(POSTPONED) ? "" : DeliveryResult.describe(outcome);
+        FailureVerdict verdict =
+                outcome instanceof Outcome.Unknown ? FailureVerdict.UNDECIDED : classify(handled, requeued, cause);
+        if (verdict == FailureVerdict.UNDECIDED) {
+            return new Settlement(
+                    verdict, failureBackoff.delay(requeued == null ? item.attempt() : requeued.attempts()), cause);
         }
-        String cause = DeliveryResult.describe(outcome);
-        if (DeliveryResult.isOutage(outcome)) {
+        return new Settlement(verdict, requeued == null ? null : failureBackoff.delay(requeued.failures() + 1), cause);
+    }
+
+    private FailureVerdict classify(Handled handled, @Nullable Requeued requeued, String cause) {
+        ClaimedItem item = handled.item();
+        if (DeliveryResult.isOutage(handled.outcome())) {
+            failureClassifier.declaredOutage(item);
             starvation.failed(cause);
-            return new Settlement(FailureVerdict.UNDECIDED, failureBackoff.delay(item.attempt()), cause);
+            return FailureVerdict.UNDECIDED;
         }
-        FailureVerdict verdict = failureClassifier.failed(item, outcome);
+        FailureVerdict verdict = requeued == null
+                ? failureClassifier.failed(item, handled.outcome())
+                : failureClassifier.failedAfterRequeue(item, handled.outcome(), requeued.scheduled());
         if (verdict != FailureVerdict.POISON) {
             untriedItemProbe.failed(item);
             if (failureClassifier.suspectsOutage()) {
                 starvation.failed(cause);
             }
         }
-        Duration after = verdict == FailureVerdict.UNDECIDED ? failureBackoff.delay(item.attempt()) : Duration.ZERO;
-        return new Settlement(verdict, after, cause);
+        return verdict;
     }
 }

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Applies the rule in {@link FailureVerdict} to the failures of one consumer. A failure counts if other items have
@@ -46,6 +47,12 @@ final class FailureClassifier {
 
     private final Map<EventIdentity, FailedEvent> events = new LinkedHashMap<>();
 
+    /** When the handler last declared an outage for each of a few instances, since the last success. */
+    private final Map<Line, Long> outages = new LinkedHashMap<>();
+
+    /** An outage that the handler has not declared again for this long has ended in another consumer. */
+    private final long outageStaleAfter;
+
     private long successes;
 
     /** When the latest call began that applied an item. */
@@ -66,6 +73,8 @@ final class FailureClassifier {
 
     FailureClassifier(Platform platform, Settings settings) {
         this.platform = platform;
+        this.outageStaleAfter =
+                settings.retryBackoffCap().multipliedBy(2).plusMinutes(1).toNanos();
         this.appliedAt = platform.nanoTime() - 1;
         this.undecidedFor = settings.undecidedFor().toNanos();
         this.staleAfter = settings.undecidedFor()
@@ -83,6 +92,7 @@ final class FailureClassifier {
         }
         successes++;
         undecided.clear();
+        outages.clear();
         tried.clear();
     }
 
@@ -92,6 +102,29 @@ final class FailureClassifier {
             return FailureVerdict.POISON;
         }
         return counts(item, outcome) ? FailureVerdict.COUNTED : FailureVerdict.UNDECIDED;
+    }
+
+    /**
+     * Records and classifies the failure of an item that has been dead. The evidence against it still stands, so the failure
+     * counts: waiting for new evidence would block the entity's later items. A network error or timeout is judged as
+     * usual, unless a schedule will requeue the item again.
+     */
+    FailureVerdict failedAfterRequeue(ClaimedItem item, Outcome outcome, boolean scheduled) {
+        FailureVerdict verdict = failed(item, outcome);
+        if (verdict != FailureVerdict.UNDECIDED || (!scheduled && FailureVerdict.indicatesOutage(outcome))) {
+            return verdict;
+        }
+        undecided.remove(item.claim().no());
+        return FailureVerdict.COUNTED;
+    }
+
+    /** Records a failure that the handler has declared to be an outage. It never counts. */
+    void declaredOutage(ClaimedItem item) {
+        outages.remove(item.line());
+        outages.put(item.line(), platform.nanoTime());
+        if (outages.size() > MAX_UNRELATED) {
+            outages.remove(outages.keySet().iterator().next());
+        }
     }
 
     private boolean counts(ClaimedItem item, Outcome outcome) {
@@ -154,10 +187,12 @@ final class FailureClassifier {
         }
     }
 
-    /** Returns some of the instances with an undecided failure. */
+    /** Returns some of the instances with an undecided failure or a declared outage. */
     List<Line> undecidedInstances() {
-        return undecided.values().stream()
-                .map(ItemFailure::line)
+        long now = platform.nanoTime();
+        outages.values().removeIf(declaredAt -> now - declaredAt > outageStaleAfter);
+        return Stream.concat(
+                        outages.keySet().stream(), undecided.values().stream().map(ItemFailure::line))
                 .distinct()
                 .limit(MAX_UNRELATED)
                 .toList();

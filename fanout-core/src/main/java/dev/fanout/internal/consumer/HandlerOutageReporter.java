@@ -110,7 +110,7 @@ final class HandlerOutageReporter {
         warnings.warn(
                 LOG,
                 "queue=" + queue + " is starved",
-                "queue={} is starved: the handler has failed for several items and none has succeeded for {} s. The consumer"
+                "queue={} is starved: the handler keeps failing and no item has succeeded for {} s. The consumer"
                         + " backs off and keeps the items; check what the handler depends on. Last failure: {}",
                 queue,
                 Duration.ofNanos(elapsed).toSeconds(),

@@ -18,6 +18,8 @@ import dev.fanout.spi.Claims.Claim;
 import dev.fanout.spi.Claims.Holding;
 import dev.fanout.spi.Claims.Line;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.internal.ItemRetries;
+import dev.fanout.spi.internal.ItemRetries.Requeued;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -31,6 +33,8 @@ import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Claims and settles the items of one queue for all consumers in this process. Thread-safe.
@@ -53,6 +57,7 @@ public final class ItemClaimer {
 
     private final String queue;
     private final Claims claims;
+    private final @Nullable ItemRetries itemRetries;
     private final Settings settings;
     private final NonEmptyInstanceScanner instanceScanner;
     private final Backoff backoff;
@@ -68,6 +73,7 @@ public final class ItemClaimer {
     ItemClaimer(
             String queue,
             Claims claims,
+            @Nullable ItemRetries itemRetries,
             Settings settings,
             Platform platform,
             QueueItemEventCache itemEventCache,
@@ -75,6 +81,7 @@ public final class ItemClaimer {
             RateLimiter rateLimiter) {
         this.queue = queue;
         this.claims = claims;
+        this.itemRetries = itemRetries;
         this.settings = settings;
         this.instanceScanner = new NonEmptyInstanceScanner(queue, claims, instanceSelector, platform);
         this.backoff = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
@@ -294,15 +301,28 @@ public final class ItemClaimer {
 
     /** Releases items without counting a failure. They become available after the delay. */
     public Settled release(List<? extends Item> items, Duration delay) {
-        return settle(items, some -> claims.hold(some, new Holding(false, delay, false, 0, null)));
+        return retry(items, delay, false, null);
     }
 
     /** Releases failed items. All get the backoff of the item with the most attempts. */
     public Settled fail(List<? extends Item> items, String cause) {
         Duration pause =
                 pauseOf(items.stream().map(item -> requireOwn(item).claim()).toList());
-        Holding failed = new Holding(false, pause, true, settings.attempts(), cause);
-        return settle(items, some -> claims.hold(some, failed));
+        return retry(items, pause, true, cause);
+    }
+
+    /** Releases items for a retry after a pause. Stores the cause, if there is one, also for a failure that does not count. */
+    Settled retry(List<? extends Item> items, Duration pause, boolean counts, @Nullable String cause) {
+        Holding holding = new Holding(false, pause, counts, counts ? settings.attempts() : 0, cause);
+        return settle(items, some -> claims.hold(some, holding));
+    }
+
+    /** Returns those of some items that have been dead. Queries the store only for redelivered items. */
+    Map<Claim, Requeued> requeued(Stream<ClaimedItem> items) {
+        List<Claim> redelivered = items.map(ClaimedItem::claim)
+                .filter(claim -> claim.attempt() > 1)
+                .toList();
+        return itemRetries == null || redelivered.isEmpty() ? Map.of() : itemRetries.requeued(redelivered);
     }
 
     /** Marks items as dead. */

@@ -8,7 +8,9 @@ import dev.fanout.spi.Platform;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +38,10 @@ final class ItemDispatcher {
     private final Runnable done;
     private final Deque<List<ClaimedItem>> waiting = new ArrayDeque<>();
     private final Deque<List<ClaimedItem>> prioritized = new ArrayDeque<>();
+
+    /** When each running call began. */
+    private final IdentityHashMap<ClaimedItem, Long> running = new IdentityHashMap<>();
+
     private List<Handled> handled = new ArrayList<>();
     private int working;
     private boolean ending;
@@ -147,6 +153,7 @@ final class ItemDispatcher {
             // Clear the flag: the engine owns this thread and stops it by other means.
             Thread.interrupted();
             synchronized (this) {
+                running.remove(item);
                 lastWasLong = platform.nanoTime() - begun >= LONG_CALL;
             }
         }
@@ -161,7 +168,20 @@ final class ItemDispatcher {
 
     private synchronized boolean tryBegin(ClaimedItem item) {
         lastBegun = platform.nanoTime();
-        return !ending && isOwn.test(item);
+        boolean begins = !ending && isOwn.test(item);
+        if (begins) {
+            running.put(item, lastBegun);
+        }
+        return begins;
+    }
+
+    /** Returns the item of a call that has run for longer than a limit. */
+    synchronized Optional<ClaimedItem> runningLongerThan(Duration limit) {
+        long now = platform.nanoTime();
+        return running.entrySet().stream()
+                .filter(call -> Duration.ofNanos(now - call.getValue()).compareTo(limit) > 0)
+                .map(Map.Entry::getKey)
+                .min(Comparator.comparingLong(item -> item.claim().no()));
     }
 
     /** Starts no further calls. */

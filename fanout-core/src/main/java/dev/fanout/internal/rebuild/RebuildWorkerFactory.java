@@ -174,7 +174,7 @@ public record RebuildWorkerFactory<T>(
 
     /** Creates the coordinator of a rebuild. */
     public Worker coordinator(Lease lease, Resource.RebuildResource<T> rebuild, LeaseGuard leaseGuard, Layout layout) {
-        return new RebuildCoordinator(
+        Worker coordinator = new RebuildCoordinator(
                 lease,
                 rebuild.rebuild(),
                 store.history(),
@@ -184,6 +184,7 @@ public record RebuildWorkerFactory<T>(
                 store.platform(),
                 engineConfig.listener(),
                 leaseGuard);
+        return WatchedCoordinator.wrap(coordinator, rebuild.rebuild(), store);
     }
 
     private final class ProjectionStore implements RebuildCoordinator.DerivedStore {

@@ -19,7 +19,7 @@ import dev.fanout.Outcome;
  *       partition, but never parks on the first failure, and applies {@code undecidedFor} only to a single entity.
  *   <li>{@code FailureClassifier}, for a consumer. The store keeps the count, because items move between consumers. Each
  *       counted failure needs a new success, so the first never counts. After {@code undecidedFor}, failures start to
- *       count.
+ *       count. Those of a requeued item count at once.
  * </ul>
  *
  * <p>The Kafka runner cannot wait for other events, because a failure blocks its partition. It obtains the same evidence

@@ -39,6 +39,7 @@ final class Problems {
             case "relay_stuck", "stuck" -> "Stuck";
             case "relay_late", "late" -> "Behind";
             case "store_down", "rebuild_failing", "queue_filter_failing" -> "Failing";
+            case "queue_items_stalled", "queue_handler_hanging", "rebuild_stalled" -> "Stalled";
             case "retention_near" -> "Retention";
             case "paused" -> "Paused";
             case "throttled" -> "Throttled";
@@ -93,9 +94,13 @@ final class Problems {
         return switch (problem.kind()) {
             case "parked_events" -> new Link("Review parked", exchange.childUrl(subject) + "#causes");
             case "rebuilding" -> new Link("See progress", rebuild);
-            case "rebuild_failing", "lost_records", "needs_rebuild" -> new Link("Open rebuild", rebuild);
-            case "dead_queue_items", "unconsumed_queue", "queue_filter_failing" ->
-                new Link("Open queue", exchange.url("/queues", "name", subject));
+            case "rebuild_failing", "rebuild_stalled", "lost_records", "needs_rebuild" ->
+                new Link("Open rebuild", rebuild);
+            case "dead_queue_items",
+                    "unconsumed_queue",
+                    "queue_filter_failing",
+                    "queue_items_stalled",
+                    "queue_handler_hanging" -> new Link("Open queue", exchange.url("/queues", "name", subject));
             case "unowned",
                     "store_down",
                     "retention_near",

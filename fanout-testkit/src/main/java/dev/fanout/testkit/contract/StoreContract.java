@@ -330,6 +330,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** Scheduled retries, retried items and selections of parked entities. */
+    @Nested
+    class Retrying extends RetryContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** Log retention. */
     @Nested
     class Retaining extends RetentionContract<T> {

@@ -6,6 +6,7 @@ import dev.fanout.InstanceSpec.Policy;
 import dev.fanout.spi.Claims.Claim;
 import dev.fanout.spi.Claims.Holding;
 import dev.fanout.spi.Erasures;
+import dev.fanout.spi.internal.ItemRetries.Requeued;
 import dev.fanout.testkit.memory.QueueTable.QueuedItem;
 import java.time.Duration;
 import java.time.Instant;
@@ -22,6 +23,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the in-flight and held items of instance queues. Implements the protocol of docs/queues.md without its floors,
@@ -44,7 +46,7 @@ final class ClaimTable {
 
     private final Map<ItemKey, Integer> scheduledRetries = new HashMap<>();
 
-    /** The last attempt of each item that ended with a counted failure. */
+    /** The attempt at which each item died of a counted failure, or at which it was requeued. */
     private final Map<ItemKey, Integer> retryableAttempts = new HashMap<>();
 
     private final UndoLog undoLog;
@@ -94,6 +96,10 @@ final class ClaimTable {
         private UnsettledItem failed(int maxItems, String reason, Instant now) {
             ItemState next = failures + 1 < maxItems ? ItemState.WAITING : ItemState.DEAD;
             return new UnsettledItem(item, next, due, attempts, failures + 1, reason, now);
+        }
+
+        private UnsettledItem withCause(@Nullable String reason) {
+            return reason == null ? this : new UnsettledItem(item, itemState, due, attempts, failures, reason, since);
         }
 
         private boolean isOf(long entity) {
@@ -324,9 +330,10 @@ final class ClaimTable {
                         .or(() -> owned(claim))
                 : owned(claim);
         owned.ifPresent(entry -> {
-            UnsettledItem next =
-                    update.failed() ? entry.failed(update.attempts(), String.valueOf(update.cause()), now) : entry;
-            if (update.failed() && update.attempts() > 0) {
+            UnsettledItem next = update.failed()
+                    ? entry.failed(update.attempts(), String.valueOf(update.cause()), now)
+                    : entry.withCause(update.cause());
+            if (next.itemState() == ItemState.DEAD && update.attempts() > 0) {
                 undoLog.put(retryableAttempts, new ItemKey(claim.line(), claim.no()), entry.attempts());
             }
             ItemState itemState = update.inFlight() ? ItemState.IN_FLIGHT : ItemState.WAITING;
@@ -336,7 +343,7 @@ final class ClaimTable {
         return owned.isPresent();
     }
 
-    private Optional<UnsettledItem> owned(Claim claim) {
+    Optional<UnsettledItem> owned(Claim claim) {
         return Optional.ofNullable(unsettledItems.get(new ItemKey(claim.line(), claim.no())))
                 .filter(entry -> entry.itemState() == ItemState.IN_FLIGHT && entry.attempts() == claim.attempt())
                 .filter(entry -> matches(claim, entry.item()));
@@ -433,7 +440,25 @@ final class ClaimTable {
         return requeued;
     }
 
+    /** Returns the held items that are waiting or in flight. */
+    Stream<UnsettledItem> retried() {
+        return unsettledItems.values().stream()
+                .filter(entry -> entry.itemState() == ItemState.WAITING || entry.itemState() == ItemState.IN_FLIGHT);
+    }
+
+    /** Returns the progress of a live item since its requeue, or empty if it was never dead. */
+    Optional<Requeued> requeued(UnsettledItem entry) {
+        ItemKey key = new ItemKey(entry.item().instance(), entry.item().no());
+        return Optional.ofNullable(retryableAttempts.get(key))
+                .map(diedAt ->
+                        new Requeued(entry.attempts() - diedAt, entry.failures(), scheduledRetries.containsKey(key)));
+    }
+
     void requeueDead(UnsettledItem entry, Instant now) {
+        undoLog.put(
+                retryableAttempts,
+                new ItemKey(entry.item().instance(), entry.item().no()),
+                entry.attempts());
         put(new UnsettledItem(entry.item(), ItemState.WAITING, now, entry.attempts(), 0, entry.cause(), entry.since()));
     }
 

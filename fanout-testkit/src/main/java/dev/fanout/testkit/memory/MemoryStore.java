@@ -32,6 +32,7 @@ import dev.fanout.spi.internal.ErasureEvidence;
 import dev.fanout.spi.internal.Extensions;
 import dev.fanout.spi.internal.FilterHistories;
 import dev.fanout.spi.internal.HistoryPolicies;
+import dev.fanout.spi.internal.ItemRetries;
 import dev.fanout.spi.internal.LogHeads;
 import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.RateLimitRecords;
@@ -104,6 +105,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         extensions.register(FilterHistories.class, attachments);
         extensions.register(HistoryPolicies.class, history);
         extensions.register(LogHeads.class, log);
+        extensions.register(ItemRetries.class, new MemoryItemRetries(database, nodeConnection));
         extensions.register(ParkedSelections.class, parked);
         extensions.register(RateLimitRecords.class, new MemoryRateLimits(database, nodeConnection));
         extensions.register(ScheduledRetries.class, parked);

@@ -316,8 +316,13 @@ final class ParkedTable {
                 .filter(row -> schedule.isDue(row.lastTriedAt(), retries(row)))
                 .limit(limit)
                 .toList();
-        due.forEach(row -> undoLog.put(scheduledRetries, row.parkedKey(), retries(row) + 1));
-        return (int) requestEach(due.stream(), Wish.REQUEUE);
+        for (ParkedRow row : due) {
+            undoLog.put(scheduledRetries, row.parkedKey(), retries(row) + 1);
+            PendingRequest request =
+                    new PendingRequest(requestCount++, Wish.REQUEUE, row.cause().version());
+            undoLog.put(entities, row.parkedKey(), row.asked(request));
+        }
+        return due.size();
     }
 
     private int retries(ParkedRow row) {

@@ -16,7 +16,7 @@ with due as materialized (
        for no key update of h skip locked
 ), requeued as (
     update ${schema}.queue_held h
-       set state = 'WAITING', due_at = now(), failures = 0, scheduled_retries = h.scheduled_retries + 1
+       set state = 'WAITING', due_at = now(), failures = 0, retryable_attempt = h.attempts, scheduled_retries = h.scheduled_retries + 1
       from due d
      where h.instance = d.instance and h.no = d.no
     returning h.no

@@ -26,6 +26,7 @@ final class Consumers {
     private static final List<Holding> HOLDINGS = List.of(
             new Holding(false, Duration.ZERO, false, 0, null),
             new Holding(false, LONG, false, 0, null),
+            new Holding(false, Duration.ZERO, false, 0, "down"),
             new Holding(true, LONG, false, 0, null),
             new Holding(true, Duration.ZERO, false, 0, null),
             new Holding(false, Duration.ZERO, true, 2, "broken"),
@@ -54,11 +55,12 @@ final class Consumers {
 
     private static Operation one(Dice dice) {
         int before = dice.rarely() ? 1 + dice.below(3) : 0;
-        return switch (dice.below(20)) {
+        return switch (dice.below(23)) {
             case 0, 1, 2 -> new Acknowledge(before, dice.seed());
             case 3, 4, 5, 6, 7 -> new Hold(before, dice.seed(), dice.pick(HOLDINGS));
             case 8 -> new Requeue(dice.pick(World.INSTANCES), dice.coin());
             case 9, 10 -> new Look();
+            case 20, 21, 22 -> Retries.ofQueue(dice);
             default -> claim(dice);
         };
     }
@@ -106,7 +108,7 @@ final class Consumers {
                     ? side.store.claims().claimPlain(numbers, most, lease)
                     : side.store.claims().claim(numbers, most, lease, 2);
             side.lines.took(sorted(claims, side));
-            return words(claims, side) + (isInOrder(claims) ? "" : "\n    out of order");
+            return words(claims, side) + Retries.items(side, claims) + (isInOrder(claims) ? "" : "\n    out of order");
         }
 
         /** Those of one entity come in the order of their versions, in lines with an order. */

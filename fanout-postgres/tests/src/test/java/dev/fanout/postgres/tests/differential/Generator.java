@@ -305,13 +305,14 @@ final class Generator {
     private Operation oneStep(String child) {
         Place place = new Place(child, dice.below(World.partitionsOf(child)), !dice.rarely());
         Move move = new Move(place, dice.held(), dice.below(4) == 0, flaw(), dice.seed());
-        return switch (dice.below(12)) {
+        return switch (dice.below(14)) {
             case 0 ->
                 new Ask(
                         place,
                         dice.coin() ? Optional.of(dice.entity()) : Optional.empty(),
                         dice.pick(List.of(Wish.REQUEUE, Wish.DISCARD)));
             case 1 -> new Steps.Look(place);
+            case 12, 13 -> Retries.ofChild(dice, place);
             case 2, 3 -> new Take(place.resource(), dice.below(2), dice.rarely() ? 1 : 0);
             case 4, 5 -> child.equals(World.QUEUE) ? move : new Deliver(move, dice.rarely(), meanwhile(place));
             default -> move;

@@ -164,7 +164,7 @@ final class Step {
 
     private void block(long entity, long version, int answered) {
         String cause = "cause " + random.nextInt(100);
-        blocked.put(entity, new Blocked(entity, version, cause, 1 + random.nextInt(3), answered));
+        blocked.put(entity, new Blocked(entity, version, cause, 1 + random.nextInt(3), answered, version % 3 != 0));
     }
 
     private void park(LogRecord record) {

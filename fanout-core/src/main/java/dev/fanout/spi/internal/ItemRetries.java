@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spi.internal;
+
+import dev.fanout.spi.Claims.Claim;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/** Reads the queue items that are being retried. An item is <em>requeued</em> if it has been dead and is live again. */
+public interface ItemRetries {
+
+    /**
+     * The progress of a requeued item since its last requeue.
+     *
+     * @param attempts its deliveries, including the current one
+     * @param failures its counted failures
+     * @param scheduled whether a retry schedule has ever requeued it
+     */
+    record Requeued(int attempts, int failures, boolean scheduled) {}
+
+    /**
+     * The requeued items of a queue, or its other stalled items. The components after {@code items} describe the oldest.
+     *
+     * @param age the time since it was enqueued
+     * @param cause its last failure; empty if it was only deferred
+     */
+    record Stalled(
+            String queue, boolean requeued, long items, String tenant, String instance, Duration age, String cause) {}
+
+    /** Returns those of some claimed items that are requeued, and that the caller still owns. */
+    Map<Claim, Requeued> requeued(List<Claim> claims);
+
+    /**
+     * Sums up the live items of registered instances that are requeued or stalled, ordered by queue, requeued ones last.
+     *
+     * @param attempts the number of deliveries from which an item can be stalled
+     * @param failingAge the age from which such an item is stalled if it has failed
+     * @param deferredAge the age from which it is stalled otherwise
+     */
+    List<Stalled> stalled(int attempts, Duration failingAge, Duration deferredAge);
+}

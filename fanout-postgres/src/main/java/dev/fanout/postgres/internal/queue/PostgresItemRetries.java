@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.queue;
+
+import dev.fanout.postgres.internal.jdbc.EventRowMapper;
+import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.Claims.Claim;
+import dev.fanout.spi.internal.ItemRetries;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Reads the retried items from {@code queue_held}. */
+public record PostgresItemRetries(StoreContext storeContext) implements ItemRetries {
+
+    @Override
+    public Map<Claim, Requeued> requeued(List<Claim> claims) {
+        return storeContext.connectionRunner().autocommit("finding requeued items", connection -> {
+            try (PreparedStatement statement = prepare(connection, "queue/read-requeued")) {
+                Parameters.of(statement)
+                        .add(claims.stream().mapToLong(Claim::line).toArray())
+                        .add(claims.stream().mapToLong(Claim::no).toArray())
+                        .add(claims.stream().mapToInt(Claim::attempt).toArray());
+                Map<Claim, Requeued> found = new HashMap<>();
+                try (ResultSet rows = MultiResults.of(statement).skip(1).rows()) {
+                    while (rows.next()) {
+                        found.put(
+                                claims.get(rows.getInt(1) - 1),
+                                new Requeued(rows.getInt(2), rows.getInt(3), rows.getBoolean(4)));
+                    }
+                }
+                return found;
+            }
+        });
+    }
+
+    @Override
+    public List<Stalled> stalled(int attempts, Duration failingAge, Duration deferredAge) {
+        return storeContext.connectionRunner().autocommit("finding stalled items", connection -> {
+            try (PreparedStatement statement = prepare(connection, "queue/read-stalled")) {
+                Parameters.of(statement)
+                        .add(attempts)
+                        .add(EventRowMapper.micros(deferredAge))
+                        .add(EventRowMapper.micros(failingAge));
+                return MultiResults.of(statement)
+                        .skip(1)
+                        .all(row -> new Stalled(
+                                row.getString(1),
+                                row.getBoolean(2),
+                                row.getLong(3),
+                                row.getString(4),
+                                row.getString(5),
+                                Duration.of(row.getLong(6), ChronoUnit.MICROS),
+                                row.getString(7)));
+            }
+        });
+    }
+
+    private PreparedStatement prepare(Connection connection, String name) throws SQLException {
+        return connection.prepareStatement(storeContext.statements().chain("jdbc/plan-by-index", name));
+    }
+}

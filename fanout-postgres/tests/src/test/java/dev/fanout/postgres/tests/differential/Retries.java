@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.tests.differential;
+
+import dev.fanout.EntityRef;
+import dev.fanout.InstanceSpec;
+import dev.fanout.postgres.tests.differential.Steps.Place;
+import dev.fanout.spi.Claims.Claim;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Parked.Position;
+import dev.fanout.spi.Parked.Wish;
+import dev.fanout.spi.internal.BoundedUnparking;
+import dev.fanout.spi.internal.ItemRetries;
+import dev.fanout.spi.internal.ParkedSelections;
+import dev.fanout.spi.internal.ScheduledRetries;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Scheduled retries and selections of parked entities. An interval has elapsed at once, or outlasts the sequence. */
+final class Retries {
+    private static final int ALL = 1_000;
+    private static final Duration LONG = Duration.ofHours(1);
+    private static final List<List<Duration>> SCHEDULES =
+            List.of(List.of(Duration.ZERO), List.of(Duration.ZERO, LONG), List.of(LONG, Duration.ZERO));
+    private static final List<Instant> BOUNDS =
+            List.of(Instant.EPOCH, ParkedSelections.UNBOUNDED, ParkedSelections.UNBOUNDED);
+
+    private Retries() {}
+
+    static Operation ofChild(Dice dice, Place place) {
+        return dice.coin()
+                ? new RetryParked(place, dice.pick(SCHEDULES))
+                : new Select(
+                        place,
+                        dice.coin() ? dice.entity() : null,
+                        dice.pick(BOUNDS),
+                        dice.pick(List.of(Wish.values())));
+    }
+
+    static Operation ofQueue(Dice dice) {
+        return dice.rarely()
+                ? new Unpark(dice.pick(World.INSTANCES), dice.pick(BOUNDS), dice.below(3))
+                : new RetryQueue(dice.pick(SCHEDULES));
+    }
+
+    record RetryParked(Place place, List<Duration> schedule) implements Operation {
+        @Override
+        public <T> String on(Side<T> side) {
+            return "retried "
+                    + side.store
+                            .extension(ScheduledRetries.class)
+                            .orElseThrow()
+                            .retryParked(place.attachment(side), schedule, ALL);
+        }
+    }
+
+    record RetryQueue(List<Duration> schedule) implements Operation {
+        @Override
+        public <T> String on(Side<T> side) {
+            ScheduledRetries retries =
+                    side.store.extension(ScheduledRetries.class).orElseThrow();
+            return "retried " + retries.retryDead(World.QUEUE, schedule, ALL)
+                    + sorted(retries.takeDueInstanceEntities(World.QUEUE, schedule, ALL).stream());
+        }
+    }
+
+    record Select(Place place, EntityRef entity, Instant publishedUntil, Wish action) implements Operation {
+        @Override
+        public <T> String on(Side<T> side) {
+            ParkedSelections selections =
+                    side.store.extension(ParkedSelections.class).orElseThrow();
+            Attachment child = place.attachment(side);
+            var found = selections.search(
+                    child, "", entity == null ? "" : entity.id(), "", new Position(Instant.EPOCH, 0), ALL);
+            var selected =
+                    selections.select(child, null, entity, selections.now().plus(LONG), publishedUntil);
+            return sorted(found.stream().map(row -> row.getValue().entity()))
+                    + sorted(selected.stream()
+                            .map(row -> List.of(side.book.entity(row.entityNo()), row.upTo(), row.events())))
+                    + " requested " + selections.requestSelected(child, selected, action);
+        }
+    }
+
+    record Unpark(String name, Instant until, long discards) implements Operation {
+        @Override
+        public <T> String on(Side<T> side) {
+            InstanceSpec spec = World.spec(name);
+            return "unparked "
+                    + side.store
+                            .extension(BoundedUnparking.class)
+                            .orElseThrow()
+                            .unparkUntil(World.QUEUE, spec.tenant(), spec.id(), Optional.empty(), until, discards);
+        }
+    }
+
+    /** Describes the stalled items, and the requeued ones among some claims. */
+    static String items(Side<?> side, List<Claim> claims) {
+        ItemRetries retries = side.store.extension(ItemRetries.class).orElseThrow();
+        return "\n    requeued " + sorted(retries.requeued(claims).values().stream()) + ", stalled "
+                + sorted(retries.stalled(2, Duration.ZERO, LONG).stream()
+                        .map(items -> List.of(items.requeued(), items.items())));
+    }
+
+    private static String sorted(Stream<?> values) {
+        return values.map(Object::toString).sorted().toList().toString();
+    }
+}

@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.contract;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import dev.fanout.InstanceSpec;
+import dev.fanout.spi.Blocks;
+import dev.fanout.spi.Blocks.Block;
+import dev.fanout.spi.Claims.Claim;
+import dev.fanout.spi.Claims.Holding;
+import dev.fanout.spi.Cursors.Advance;
+import dev.fanout.spi.Cursors.Aside;
+import dev.fanout.spi.Cursors.Blocked;
+import dev.fanout.spi.Cursors.Counts;
+import dev.fanout.spi.Cursors.Cursor;
+import dev.fanout.spi.Cursors.Parking;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.Parked.Position;
+import dev.fanout.spi.Parked.Wish;
+import dev.fanout.spi.Queues.Enqueued;
+import dev.fanout.spi.internal.BoundedUnparking;
+import dev.fanout.spi.internal.ItemRetries;
+import dev.fanout.spi.internal.ItemRetries.Requeued;
+import dev.fanout.spi.internal.ItemRetries.Stalled;
+import dev.fanout.spi.internal.ParkedSelections;
+import dev.fanout.spi.internal.ParkedSelections.Selected;
+import dev.fanout.spi.internal.ScheduledRetries;
+import dev.fanout.spi.internal.ScheduledRetries.InstanceEntity;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Test;
+
+/** Tests scheduled retries, the reading of retried items, and the selection of parked entities. */
+abstract class RetryContract<T> extends QueueFixture<T> {
+    private static final Duration HOUR = Duration.ofHours(1);
+
+    /** The first retry is due at once, and the second is not due within a test. */
+    private static final List<Duration> ONCE = List.of(Duration.ZERO, HOUR);
+
+    private static final List<Duration> ALWAYS = List.of(Duration.ZERO);
+    private static final String ID = "worker";
+    private static final Holding DIED = new Holding(false, Duration.ZERO, true, 1, "broken");
+    private static final Holding REJECTED = new Holding(false, Duration.ZERO, true, 0, "rejected");
+
+    @Test
+    void a_parked_entity_follows_the_schedule_which_restarts_for_another_event() {
+        ScheduledRetries retries = require(ScheduledRetries.class);
+        park("a", 1, 0, true);
+        assertThat(retries.retryParked(queue, List.of(HOUR), 9)).isZero();
+        assertThat(retries.retryParked(queue, ONCE, 9)).isOne();
+        assertThat(requests()).containsExactly("REQUEUE a 1");
+
+        park("a", 1, 1, true);
+        assertThat(retries.retryParked(queue, ONCE, 9)).isZero();
+        assertThat(retries.retryParked(queue, ALWAYS, 9)).isOne();
+
+        park("a", 2, 2, true);
+        assertThat(retries.retryParked(queue, ONCE, 9)).isOne();
+    }
+
+    @Test
+    void a_schedule_skips_rejected_entities_and_pending_requests() {
+        park("a", 1, 0, false);
+        park("b", 1, 0, true);
+        store.parked().request(queue, Optional.of(AppendBuilder.asset("b")), Wish.DISCARD);
+
+        assertThat(require(ScheduledRetries.class).retryParked(queue, ALWAYS, 9))
+                .isZero();
+        assertThat(requests()).containsExactly("DISCARD b 3");
+    }
+
+    @Test
+    void a_dead_item_follows_the_schedule_and_counts_from_its_requeue() {
+        ScheduledRetries retries = require(ScheduledRetries.class);
+        ItemRetries items = require(ItemRetries.class);
+        long instance = registerAndEnqueue(InstanceSpec.of(ID));
+        claims.hold(claim(instance, 1), DIED);
+        claims.hold(claim(instance, 1), REJECTED);
+
+        assertThat(retries.retryDead(QUEUE, ONCE, 9)).isOne();
+        claims.hold(claim(instance, 1), FAILED);
+        List<Claim> last = claim(instance, 1);
+        assertThat(items.requeued(last)).isEqualTo(Map.of(last.get(0), new Requeued(2, 1, true)));
+        assertThat(items.stalled(9, HOUR, HOUR))
+                .extracting(Stalled::queue, Stalled::requeued, Stalled::items, Stalled::cause)
+                .containsExactly(tuple(QUEUE, true, 1L, "broken"));
+
+        claims.hold(last, FAILED);
+        assertThat(items.stalled(1, Duration.ZERO, Duration.ZERO)).isEmpty();
+        assertThat(retries.retryDead(QUEUE, ONCE, 9)).isZero();
+        assertThat(retries.retryDead(QUEUE, ALWAYS, 9)).isOne();
+    }
+
+    @Test
+    void a_manual_requeue_marks_an_item_without_putting_it_on_the_schedule() {
+        long instance = registerAndEnqueue(InstanceSpec.of(ID));
+        claims.hold(claim(instance, 1), REJECTED);
+        claims.requeue(instance, Optional.empty());
+        List<Claim> again = claim(instance, 1);
+
+        assertThat(require(ItemRetries.class).requeued(again).values()).containsExactly(new Requeued(1, 0, false));
+        claims.hold(again, REJECTED);
+        assertThat(require(ScheduledRetries.class).retryDead(QUEUE, ALWAYS, 9)).isZero();
+    }
+
+    @Test
+    void an_item_is_stalled_by_its_deliveries_and_its_age_until_its_instance_is_removed() {
+        ItemRetries items = require(ItemRetries.class);
+        long instance = registerAndEnqueue(InstanceSpec.of(ID));
+        claims.hold(claim(instance, 1), new Holding(false, HOUR, false, 0, "down"));
+        claims.hold(claim(instance, 1), new Holding(false, HOUR, false, 0, null));
+
+        assertThat(items.stalled(2, Duration.ZERO, Duration.ZERO)).isEmpty();
+        assertThat(items.stalled(1, Duration.ZERO, HOUR))
+                .extracting(Stalled::cause)
+                .containsExactly("down");
+        assertThat(items.stalled(1, HOUR, Duration.ZERO))
+                .extracting(Stalled::cause)
+                .containsExactly("");
+        assertThat(items.stalled(1, Duration.ZERO, Duration.ZERO))
+                .extracting(Stalled::requeued, Stalled::items, Stalled::tenant, Stalled::instance)
+                .containsExactly(tuple(false, 2L, TENANT, ID));
+
+        store.queues().remove(QUEUE, TENANT, ID);
+        assertThat(items.stalled(1, Duration.ZERO, Duration.ZERO)).isEmpty();
+    }
+
+    @Test
+    void an_entity_that_is_parked_for_an_instance_is_due_once_per_interval() {
+        ScheduledRetries retries = require(ScheduledRetries.class);
+        parkForInstance();
+
+        assertThat(retries.takeDueInstanceEntities(QUEUE, ONCE, 9))
+                .containsExactly(new InstanceEntity(ID, AppendBuilder.asset("a")));
+        assertThat(retries.takeDueInstanceEntities(QUEUE, ONCE, 9)).isEmpty();
+    }
+
+    @Test
+    void unparking_for_an_instance_is_bounded_by_a_time_and_a_number_of_events() {
+        BoundedUnparking unparking = require(BoundedUnparking.class);
+        Block block = parkForInstance();
+        Blocks blocks = store.queues().blocks();
+        Instant triedAt = blocks.parked(QUEUE, TENANT, ID, 1).get(0).lastTriedAt();
+
+        assertThat(unparking.unparkUntil(QUEUE, TENANT, ID, Optional.empty(), triedAt.minusMillis(1), 2))
+                .isZero();
+        assertThat(unparking.unparkUntil(QUEUE, TENANT, ID, Optional.empty(), triedAt, 2))
+                .isOne();
+        assertThat(blocks.undecided(block.instance(), block.entityNo(), 0, 9, 1_000))
+                .extracting(record -> record.event().version())
+                .containsExactly(3L);
+    }
+
+    @Test
+    void a_search_matches_the_tenant_exactly_and_other_texts_in_part() {
+        ParkedSelections selections = require(ParkedSelections.class);
+        park("a", 1, 0, true);
+        park("b", 1, 0, true);
+        Position start = new Position(Instant.EPOCH, 0);
+
+        assertThat(selections.search(queue, TENANT, "B", "ROKE", start, 9))
+                .extracting(row -> row.getValue().entity().id())
+                .containsExactly("b");
+        assertThat(selections.search(queue, "other", "", "", start, 9)).isEmpty();
+        assertThat(selections.search(queue, "", "", "%", start, 9)).isEmpty();
+    }
+
+    @Test
+    void a_request_covers_only_the_selected_parking_and_versions() {
+        ParkedSelections selections = require(ParkedSelections.class);
+        park("a", 1, 0, true);
+        Instant now = selections.now();
+        assertThat(selections.select(queue, null, null, Instant.EPOCH, now)).isEmpty();
+        assertThat(selections.select(queue, null, AppendBuilder.asset("b"), now, now))
+                .isEmpty();
+        assertThat(selections.select(queue, null, null, now, Instant.EPOCH))
+                .extracting(Selected::events)
+                .containsExactly(0L);
+        Selected all = selections.select(queue, null, null, now, now).get(0);
+        assertThat(all.upTo()).isEqualTo(3);
+
+        Selected earlier = new Selected(all.entityNo(), Instant.EPOCH, 3, 3, now);
+        Selected part = new Selected(all.entityNo(), all.parkedAt(), 2, 2, now);
+        assertThat(selections.requestSelected(queue, List.of(earlier), Wish.DISCARD))
+                .isZero();
+        assertThat(selections.requestSelected(queue, List.of(part), Wish.DISCARD))
+                .isOne();
+        assertThat(requests()).containsExactly("DISCARD a 2");
+    }
+
+    private <E> E require(Class<E> type) {
+        return store.extension(type).orElseGet(() -> Assumptions.abort("the store lacks " + type.getSimpleName()));
+    }
+
+    private List<LogRecord> records(String id) {
+        return read(assets(0)).stream()
+                .filter(record -> record.event().entity().id().equals(id))
+                .toList();
+    }
+
+    private void park(String id, long version, int answered, boolean retryable) {
+        List<LogRecord> records = records(id);
+        Blocked blocked = new Blocked(records.get(0).entityNo(), version, "broken", 1, answered, retryable);
+        Parking parking =
+                new Parking(List.of(blocked), records.stream().map(Aside::of).toList(), List.of());
+        Cursor from = store.cursors().cursor(queue, 0);
+        Cursor to = from.next(from.position(), Counts.NONE);
+        store.cursors()
+                .advance(new Advance(
+                        lease, queue, 0, from, to, Map.of(), Map.of(), parking, List.of(), Optional.empty()));
+    }
+
+    private Block parkForInstance() {
+        long instance = registerAndEnqueue(InstanceSpec.of(ID), List.of());
+        Block block = new Block(instance, records("a").get(0).entityNo(), 2, true, "broken");
+        Blocks.Changes changes = new Blocks.Changes(List.of(block), items(instance, records("a")), List.of());
+        enqueue(new Enqueued(List.of(), List.of(), Set.of(), changes, Map.of()));
+        return block;
+    }
+
+    private List<String> requests() {
+        return store.parked().requests(queue, 0, 9).stream()
+                .map(request -> request.wish() + " " + request.entity().id() + " " + request.upTo())
+                .toList();
+    }
+}

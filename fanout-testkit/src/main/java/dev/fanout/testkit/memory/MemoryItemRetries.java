@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.memory;
+
+import dev.fanout.spi.Claims.Claim;
+import dev.fanout.spi.internal.ItemRetries;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Implements {@link ItemRetries} in memory. */
+record MemoryItemRetries(MemoryDatabase database, NodeConnection nodeConnection) implements ItemRetries {
+
+    @Override
+    public Map<Claim, Requeued> requeued(List<Claim> claims) {
+        return nodeConnection.read(() -> {
+            Map<Claim, Requeued> found = new HashMap<>();
+            for (Claim claim : claims) {
+                database.claims
+                        .owned(claim)
+                        .flatMap(database.claims::requeued)
+                        .ifPresent(requeued -> found.put(claim, requeued));
+            }
+            return found;
+        });
+    }
+
+    @Override
+    public List<Stalled> stalled(int attempts, Duration failingAge, Duration deferredAge) {
+        return nodeConnection.read(() -> {
+            Instant now = database.clock.instant();
+            Map<Stalled, Stalled> sums =
+                    new TreeMap<>(Comparator.comparing(Stalled::queue).thenComparing(Stalled::requeued));
+            for (ClaimTable.UnsettledItem entry : database.claims.retried().toList()) {
+                boolean requeued = database.claims.requeued(entry).isPresent();
+                Duration age = Duration.between(entry.item().since(), now);
+                Duration limit = entry.cause().isEmpty() ? deferredAge : failingAge;
+                if (requeued || (entry.attempts() >= attempts && age.compareTo(limit) >= 0)) {
+                    database.queues
+                            .instance(entry.item().instance())
+                            .filter(row -> !row.removed())
+                            .map(row -> new Stalled(
+                                    row.queue(),
+                                    requeued,
+                                    1,
+                                    row.spec().tenant(),
+                                    row.spec().id(),
+                                    age,
+                                    entry.cause()))
+                            .ifPresent(item -> sums.merge(item, item, MemoryItemRetries::add));
+                }
+            }
+            return List.copyOf(sums.values());
+        });
+    }
+
+    private static Stalled add(Stalled sum, Stalled item) {
+        Stalled oldest = item.age().compareTo(sum.age()) > 0 ? item : sum;
+        return new Stalled(
+                sum.queue(),
+                sum.requeued(),
+                sum.items() + 1,
+                oldest.tenant(),
+                oldest.instance(),
+                oldest.age(),
+                oldest.cause());
+    }
+}
