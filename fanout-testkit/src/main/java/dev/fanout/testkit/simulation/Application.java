@@ -159,6 +159,8 @@ final class Application {
             checker.ended(tx, true);
             context.model()
                     .committed(written.stream().map(CommittedAppend::appended).toList());
+            context.workloads()
+                    .forEach(workload -> written.forEach(append -> workload.applicationCommitted(append.appended())));
             if (context.random().nextBoolean() && node.isAlive()) {
                 node.fanout().committed();
             }

@@ -51,6 +51,7 @@ final class ConsumerWorkload {
 
     private void claim(Node node) {
         List<Item> items = queue(node).claim(1 + context.random().nextInt(8), LEASE);
+        context.workloads().forEach(workload -> items.forEach(item -> workload.itemReceived(node, item)));
         if (!items.isEmpty()) {
             scheduleHandling(node, items);
         }
@@ -81,10 +82,13 @@ final class ConsumerWorkload {
 
     private void startConsumer(Node node) {
         context.tryRequest(() -> queue(node)
-                .consume(ConsumerSpec.of(item -> handle(node)).concurrency(2).lease(LEASE)));
+                .consume(ConsumerSpec.of(item -> handle(node, item))
+                        .concurrency(2)
+                        .lease(LEASE)));
     }
 
-    private Outcome handle(Node node) {
+    private Outcome handle(Node node, Item item) {
+        context.workloads().forEach(workload -> workload.itemReceived(node, item));
         node.process().takeTime(context.randomDuration(Duration.ofMillis(50)));
         return switch (context.random().nextInt(12)) {
             case 0 -> Outcome.failed(new IllegalStateException("simulated failure"));

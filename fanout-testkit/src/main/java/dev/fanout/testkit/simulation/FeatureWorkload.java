@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
+import dev.fanout.Appended;
 import dev.fanout.ChildSpec;
+import dev.fanout.Event;
 import dev.fanout.FanoutBuilder;
+import dev.fanout.Queue;
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Exercises and checks one optional feature. A run has an instance for each {@link Use} that its seed selects. */
 interface FeatureWorkload {
@@ -44,6 +48,15 @@ interface FeatureWorkload {
     default ChildSpec<MemoryTransaction> child(Node node, Child child, ChildSpec<MemoryTransaction> spec) {
         return spec;
     }
+
+    /** Observes the appends of a transaction that the {@link Application} has committed. */
+    default void applicationCommitted(Appended appended) {}
+
+    /** Observes the start of a projection's call for one event. The entry is null if a crash has undone its publication. */
+    default void projectionCalled(Child child, Event event, PartitionLog.@Nullable Entry entry) {}
+
+    /** Observes a queue item that a consumer has received. */
+    default void itemReceived(Node node, Queue.Item item) {}
 
     /** Changes a new node's settings. */
     default Settings settings(Settings settings) {

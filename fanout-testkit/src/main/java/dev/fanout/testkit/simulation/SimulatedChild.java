@@ -160,6 +160,9 @@ final class SimulatedChild
 
     private Outcome apply(ProjectionCall call) {
         call.begin();
+        if (!process.isKilled()) {
+            context.workloads().forEach(workload -> workload.projectionCalled(child, call.event, call.entry));
+        }
         Outcome outcome =
                 process.isKilled() ? Outcome.failed(new IllegalStateException("killed")) : chooseOutcome(call);
         return call.end(outcome);

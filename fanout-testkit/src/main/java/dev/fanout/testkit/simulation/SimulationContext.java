@@ -7,6 +7,7 @@ import dev.fanout.FanoutException;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.spi.VirtualPlatform;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -231,6 +232,13 @@ final class SimulationContext implements ViolationReporter {
             case OUTAGES, UNKNOWN_OUTCOMES, CRASHES, DISCONNECTIONS, STALLS, HOLES -> true;
             default -> false;
         };
+    }
+
+    /** Returns how often any of some faults has occurred. */
+    int occurrences(Fault... faults) {
+        return Arrays.stream(faults)
+                .mapToInt(fault -> faultCounts.getOrDefault(fault, 0))
+                .sum();
     }
 
     Map<Fault, Integer> faultCounts() {

@@ -50,6 +50,16 @@ enum BrokenEngine {
             "if (child.isWaiting())",
             "if (child.isWaiting() && child.partition().partition() == child.reading().end())"),
 
+    USED_PERMITS_RETURNED(
+            "a process gets its used permits back",
+            "dev.fanout.internal.ratelimit.TokenBucket",
+            "add(taken - used)",
+            "add(taken)"),
+    STALENESS_IGNORES_UPSTREAM(
+            "a subscription's staleness leaves out the events that are not yet published",
+            "dev.fanout.internal.subscription.StreamReader",
+            "watermark.get()",
+            "begun"),
     NO_FENCE(
             "the store accepts a write with a stale lease token",
             "dev.fanout.testkit.memory.LeaseTable",
