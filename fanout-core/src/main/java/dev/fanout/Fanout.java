@@ -177,8 +177,9 @@ public final class Fanout<T> implements AutoCloseable {
      * transaction: exactly once, and never early by the database's clock.
      *
      * <p>The append is validated and encoded now, and routed to the streams that exist when it fires. If the entity is
-     * deleted by then, the timer is dropped. Does nothing while the calling projection applies a {@linkplain
-     * Event#replayed() replayed} event.
+     * deleted by then, or was deleted and recreated, the timer is dropped and the status shows that. An entity's timers
+     * fire in due order. Schedules nothing while the calling projection applies a {@linkplain Event#replayed() replayed}
+     * event; the status then shows the timer if it is missing.
      *
      * @param tx the application's open transaction
      * @param key identifies the timer within the tenant of the append's entity; 1 to 600 characters

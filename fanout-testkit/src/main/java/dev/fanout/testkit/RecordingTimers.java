@@ -54,4 +54,23 @@ final class RecordingTimers<T> implements Timers<T> {
     public long erase(String tenant, @Nullable EntityRef entity) {
         return timers.erase(tenant, entity);
     }
+
+    @Override
+    public boolean accepts(Object tx) {
+        return true;
+    }
+
+    @Override
+    public void skipSchedule(T tx, Key key, EntityRef entity, String eventType) {}
+
+    @Override
+    public void skipCancel(T tx, Key key) {}
+
+    @Override
+    public List<Blocked> blocked() {
+        return List.of();
+    }
+
+    @Override
+    public void awaitAndFire(Blocked timer, Lock lock, Duration timeout, int limit, long bytes, Firing<T> firing) {}
 }

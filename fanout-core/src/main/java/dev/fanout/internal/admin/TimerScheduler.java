@@ -12,6 +12,8 @@ import dev.fanout.spi.internal.Timers.Timer;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Schedules and cancels timers in the application's transaction. */
@@ -28,6 +30,10 @@ public final class TimerScheduler<T> {
         Timers.Key key = new Timers.Key(append.entity().tenant(), name);
         Timers.check(dueAt, append);
         if (ReplayScope.isActive()) {
+            timersFor(tx)
+                    .ifPresent(timers -> append.events().stream()
+                            .findFirst()
+                            .ifPresent(event -> timers.skipSchedule(tx, key, append.entity(), event.type())));
             return;
         }
         EntityAppend encoded =
@@ -35,18 +41,32 @@ public final class TimerScheduler<T> {
         // Rounds up to the database's precision, so that the timer is never early.
         Instant rounded = dueAt.plusNanos(999).truncatedTo(ChronoUnit.MICROS);
         engine.timerScheduled(
-                timers().schedule(tx, new Timer(key, rounded, encoded, append.streams(), append.isHistoryOnly())));
+                timers(tx).schedule(tx, new Timer(key, rounded, encoded, append.streams(), append.isHistoryOnly())));
     }
 
     /** Deletes a timer, and returns whether it existed. */
     public boolean cancel(T tx, String tenant, String name) {
         Timers.Key key = new Timers.Key(tenant, name);
-        return !ReplayScope.isActive() && timers().cancel(tx, key);
+        if (ReplayScope.isActive()) {
+            timersFor(tx).ifPresent(timers -> timers.skipCancel(tx, key));
+            return false;
+        }
+        return timers(tx).cancel(tx, key);
     }
 
-    private Timers<T> timers() {
-        return Timers.of(engine.store())
-                .orElseThrow(() -> new UnsupportedOperationException(
-                        engine.store().getClass().getName() + " does not support timers"));
+    private Optional<Timers<T>> timersFor(T tx) {
+        return Timers.of(engine.store()).filter(timers -> timers.accepts(tx));
+    }
+
+    private Timers<T> timers(T tx) {
+        return timersFor(tx)
+                .orElseThrow(
+                        () -> new UnsupportedOperationException(
+                                engine.store().getClass().getName()
+                                        + " does not support timers in a "
+                                        + Objects.requireNonNull(tx, "tx")
+                                                .getClass()
+                                                .getName()
+                                        + ": use a store with timers, or a decorator that keeps its type of transaction handle"));
     }
 }

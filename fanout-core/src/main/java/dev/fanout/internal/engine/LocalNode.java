@@ -73,6 +73,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     private final ErasureMonitor erasureMonitor;
     private final TimerWorker<T> timerWorker;
     private final WorkerRunner timers;
+    private final WorkerRunner contendedTimers;
 
     private volatile LeasableResources<T> leasableResources;
     private final AtomicBoolean stale = new AtomicBoolean();
@@ -123,7 +124,10 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         this.relays = new LocalRelays(context);
         this.rebuilds = new RebuildWorkerFactory<>(store, engineConfig, childRegistry, new RevokedLeaseTracker());
         this.housekeeping = new Housekeeping<>(context, childRegistry, onRestore);
-        this.timerWorker = new TimerWorker<>(store, settings, this::layout, () -> appended(WakeSource.LOCAL));
+        TimerTransaction<T> firing =
+                new TimerTransaction<>(store.platform(), settings, this::layout, () -> appended(WakeSource.LOCAL));
+        this.contendedTimers = context.runner(new ContendedTimerWorker<>(store, settings, firing));
+        this.timerWorker = new TimerWorker<>(store, settings, firing, contendedTimers::signal);
         this.timers = context.runner(timerWorker);
         this.erasureMonitor = new ErasureMonitor(store, settings, onErasure, this::notifyWorkersOfErasure);
         ChildRuntimeCache<T> childRuntimeCache = new ChildRuntimeCache<>(
@@ -187,7 +191,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
      * handler does not end in time, the node does not leave, and other nodes wait for its lease to expire.
      */
     private boolean shutDown(long deadline, Runnable stopListening) {
-        Future<?> firing = timers.stop();
+        Future<?> firing = CompletableFuture.allOf(timers.stop(), contendedTimers.stop());
         drainChildren(deadline - Engine.SHUTDOWN_GRACE.toNanos());
         Future<?> pruning = housekeeping.stop();
         Future<?> passes = reconciling.stop();

@@ -4,6 +4,7 @@ package dev.fanout.spi.internal;
 import dev.fanout.Append;
 import dev.fanout.AppendRefusedException;
 import dev.fanout.EntityRef;
+import dev.fanout.spi.Appends;
 import dev.fanout.spi.Appends.EntityAppend;
 import dev.fanout.spi.Causes;
 import dev.fanout.spi.Store;
@@ -27,6 +28,9 @@ public interface Timers<T> {
 
     /** The latest due time. */
     Instant LATEST = Instant.parse("9999-01-01T00:00:00Z");
+
+    /** The cause of a timer that keeps its place in its entity's order. A timer with another cause blocks no other. */
+    String LOCK_CONFLICT = "an open transaction is creating the entity, or holds another lock that the append needs";
 
     /** Identifies a timer. */
     record Key(String tenant, String name) {
@@ -68,8 +72,10 @@ public interface Timers<T> {
         ABSENT,
         /** The entity exists, and is locked. */
         LIVE,
-        /** The entity is deleted, or was erased after the timer was scheduled. */
-        GONE
+        /** The entity is deleted, or was deleted after the timer was scheduled. */
+        DELETED,
+        /** The entity was erased after the timer was scheduled, or has had no event since its erasure. */
+        ERASED
     }
 
     /** A due timer that the transaction has locked, with the number of its failed attempts. */
@@ -81,16 +87,29 @@ public interface Timers<T> {
     /** A failed attempt. A timer with a cause is shown in the status. */
     record Retry(Timer timer, Duration delay, @Nullable String cause) {}
 
+    /** A due timer, with a value that changes whenever another transaction locks it or its entity. */
+    record Blocked(Key key, EntityRef entity, String holder) {}
+
+    /** The two row locks that firing needs. */
+    enum Lock {
+        ENTITY,
+        TIMER
+    }
+
     /** Appends the events of due timers. */
     @FunctionalInterface
     interface Firing<T> {
 
-        /** Returns the timers to delete in the transaction. */
-        List<Key> fire(T tx, List<Due> due);
+        /**
+         * Returns the timers to delete in the transaction. The store reports those of a deleted entity as dropped.
+         *
+         * @param appends accepts {@code tx}, unlike those of a decorator with another handle type
+         */
+        List<Key> fire(T tx, Appends<T> appends, List<Due> due);
     }
 
     /** Returns the timers of a store, if it has any. */
-    @SuppressWarnings("unchecked") // a store's timers use its transaction handle
+    @SuppressWarnings("unchecked") // callers check an application's handle with accepts
     static <T> Optional<Timers<T>> of(Store<T> store) {
         return store.extension(Timers.class).map(timers -> (Timers<T>) timers);
     }
@@ -125,17 +144,39 @@ public interface Timers<T> {
     /** Deletes a timer in the application's transaction, and returns whether it existed. */
     boolean cancel(T tx, Key key);
 
+    /** Returns whether a handle has this store's type. That of a decorator may not. */
+    boolean accepts(Object tx);
+
+    /**
+     * Reports a timer that a replay would have scheduled as {@linkplain TimerProblems#skipped skipped}, unless it is
+     * waiting, its entity is deleted, or the entity has an event of its type. Scheduling or cancelling ends the report.
+     */
+    void skipSchedule(T tx, Key key, EntityRef entity, String eventType);
+
+    /** Ends the report of a skipped timer that a replay would have cancelled. */
+    void skipCancel(T tx, Key key);
+
     /** Looks for due timers. The cost does not depend on how many are waiting. */
     Poll poll();
 
     /**
      * Fires due timers in one durable transaction, oldest first. MUST skip a timer if another transaction has locked it
-     * or its entity, and MUST fail at once instead of waiting for another lock.
+     * or its entity, and MUST fail at once instead of waiting for another lock. MUST pass an entity's timers in due
+     * order, and none behind one that it leaves out, unless that one was refused.
      *
      * @param only the timers to consider, or empty for all
      * @param bytes the most bytes of events, unless the first timer has more
      */
     void fire(List<Key> only, int limit, long bytes, Firing<T> firing);
+
+    /** Lists the first due timer of entities that may be locked, one for each lock holder. */
+    List<Blocked> blocked();
+
+    /**
+     * Waits for one lock, and then fires the due timers of that entity like {@link #fire}. MUST hold no row lock while
+     * it waits, so that it cannot cause a deadlock. Does nothing if the wait times out.
+     */
+    void awaitAndFire(Blocked timer, Lock lock, Duration timeout, int limit, long bytes, Firing<T> firing);
 
     /** Returns whether {@link #fire} failed because it would have had to wait for a lock. */
     default boolean isLockConflict(RuntimeException failure) {

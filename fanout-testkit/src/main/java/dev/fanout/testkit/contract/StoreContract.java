@@ -366,6 +366,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** Timers. */
+    @Nested
+    class FiringTimers extends TimerContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** Per-tenant event numbering. */
     @Nested
     class Numbering extends TenantContract<T> {

@@ -36,6 +36,7 @@ final class EntityTable {
     private final Map<Long, EntityRef> names = new HashMap<>();
     private final Map<IdempotencyKey, Result.Repeated> keys = new HashMap<>();
     private final Map<EntityRef, Collection<Route>> routesWhenPruned = new HashMap<>();
+    private final Map<EntityRef, Long> lastTombstones = new HashMap<>();
     private final UndoLog undoLog;
     private final Sequence numbers;
     private final Sequence inserts;
@@ -201,6 +202,14 @@ final class EntityTable {
         });
         entityWrites.keys.forEach((key, repeat) -> undoLog.put(keys, key, repeat));
         entityWrites.events.forEach(event -> undoLog.put(events(event.entity()), event.version(), event));
+        entityWrites.events.stream()
+                .filter(event -> event.facts().deleted())
+                .forEach(event -> undoLog.put(lastTombstones, event.entity(), event.version()));
+    }
+
+    /** Returns the version of an entity's last tombstone, even if it was pruned, or 0. */
+    long lastTombstone(EntityRef entity) {
+        return lastTombstones.getOrDefault(entity, 0L);
     }
 
     /** Reads a page of events for {@code History.readEntity}. */

@@ -109,7 +109,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         extensions.register(ParkedSelections.class, parked);
         extensions.register(RateLimitRecords.class, new MemoryRateLimits(database, nodeConnection));
         extensions.register(ScheduledRetries.class, parked);
-        extensions.register(Timers.class, new MemoryTimers(database, nodeConnection));
+        extensions.register(Timers.class, new MemoryTimers(database, nodeConnection, appends));
     }
 
     static MemoryStore withOwnThreads(MemoryDatabase database) {

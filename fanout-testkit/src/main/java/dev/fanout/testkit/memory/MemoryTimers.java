@@ -2,13 +2,24 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.EntityRef;
+import dev.fanout.Status;
+import dev.fanout.spi.Appends;
+import dev.fanout.spi.internal.TimerProblems;
 import dev.fanout.spi.internal.Timers;
 import dev.fanout.testkit.memory.EntityTable.EntityRow;
 import dev.fanout.testkit.memory.TimerTable.TimerRow;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Timers} in memory. A batch fires under the database's monitor, and has no byte limit. */
@@ -16,8 +27,10 @@ final class MemoryTimers implements Timers<MemoryTransaction> {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
+    private final Appends<MemoryTransaction> appends;
 
-    MemoryTimers(MemoryDatabase database, NodeConnection nodeConnection) {
+    MemoryTimers(MemoryDatabase database, NodeConnection nodeConnection, Appends<MemoryTransaction> appends) {
+        this.appends = appends;
         this.database = database;
         this.nodeConnection = nodeConnection;
     }
@@ -35,6 +48,7 @@ final class MemoryTimers implements Timers<MemoryTransaction> {
             Instant now = database.clock.instant();
             Instant fireAt = timer.dueAt().isAfter(now) ? timer.dueAt() : now;
             tx.timers.put(timer.key(), Optional.of(new TimerRow(timer, fireAt, version, 0, null)));
+            resolveSkipped(tx, timer.key(), true);
             return Duration.between(now, fireAt);
         });
     }
@@ -43,6 +57,7 @@ final class MemoryTimers implements Timers<MemoryTransaction> {
     public boolean cancel(MemoryTransaction tx, Key key) {
         return nodeConnection.read(() -> {
             tx.requireLive();
+            resolveSkipped(tx, key, false);
             if (!isVisible(tx, key)) {
                 return false;
             }
@@ -51,6 +66,58 @@ final class MemoryTimers implements Timers<MemoryTransaction> {
             tx.timers.put(key, Optional.empty());
             return exists;
         });
+    }
+
+    @Override
+    public boolean accepts(Object tx) {
+        return tx instanceof MemoryTransaction;
+    }
+
+    @Override
+    public void skipSchedule(MemoryTransaction tx, Key key, EntityRef entity, String eventType) {
+        nodeConnection.read(() -> {
+            tx.requireLive();
+            boolean missing = !isVisible(tx, key)
+                    && database.entities.row(entity).filter(EntityRow::deleted).isEmpty()
+                    && database.entities.history(entity).stream()
+                            .noneMatch(event -> event.facts().type().equals(eventType));
+            return missing && tx.problemWrites.add(() -> reportSkipped(TimerProblems.skipped(key, entity)));
+        });
+    }
+
+    private void reportSkipped(Status.Problem problem) {
+        List<String> listed = skippedSubjects();
+        if (!listed.contains(problem.subject())) {
+            database.problems.report(
+                    listed.size() < TimerProblems.MAX_LISTED ? problem : TimerProblems.MORE_SKIPPED,
+                    database.clock.instant().plus(TimerProblems.SKIPPED_FOR));
+        }
+    }
+
+    @Override
+    public void skipCancel(MemoryTransaction tx, Key key) {
+        nodeConnection.read(() -> {
+            tx.requireLive();
+            resolveSkipped(tx, key, false);
+            return key;
+        });
+    }
+
+    private void resolveSkipped(MemoryTransaction tx, Key key, boolean unlistedToo) {
+        Status.Problem more = TimerProblems.MORE_SKIPPED;
+        tx.problemWrites.add(() -> {
+            if (unlistedToo && skippedSubjects().contains(TimerProblems.subject(key))) {
+                database.problems.resolve(more.kind(), more.subject());
+            }
+            database.problems.resolve(more.kind(), TimerProblems.subject(key));
+        });
+    }
+
+    private List<String> skippedSubjects() {
+        return database.problems.current(database.clock.instant()).stream()
+                .filter(problem -> problem.kind().equals(TimerProblems.MORE_SKIPPED.kind()))
+                .map(Status.Problem::subject)
+                .toList();
     }
 
     private boolean isVisible(MemoryTransaction tx, Key key) {
@@ -73,35 +140,94 @@ final class MemoryTimers implements Timers<MemoryTransaction> {
 
     @Override
     public void fire(List<Key> only, int limit, long bytes, Firing<MemoryTransaction> firing) {
-        nodeConnection.read(() -> {
+        nodeConnection.read(() ->
+                fireClaimed(claim(timer -> only.isEmpty() || only.contains(timer.key()), limit), firing));
+    }
+
+    @Override
+    public List<Blocked> blocked() {
+        return nodeConnection.read(() -> {
             Instant now = database.clock.instant();
-            List<Due> due = database.timers
-                    .all()
-                    .filter(row -> !row.fireAt().isAfter(now))
-                    .filter(row -> only.isEmpty() || only.contains(row.timer().key()))
-                    .filter(row -> !database.transactions.isLocked(row.timer().key())
-                            && !database.transactions.isLocked(row.timer().entity()))
-                    .limit(limit)
-                    .map(row -> new Due(row.timer(), target(row), row.attempts()))
-                    .toList();
-            if (!due.isEmpty()) {
-                try (MemoryTransaction tx = database.beginWithoutWaiting()) {
-                    tx.wrote();
-                    firing.fire(tx, due).forEach(key -> tx.timers.put(key, Optional.empty()));
-                    tx.commit();
+            Set<EntityRef> seen = new HashSet<>();
+            Map<String, Blocked> byHolder = new LinkedHashMap<>();
+            for (TimerRow row : inDueOrder()) {
+                Timer timer = row.timer();
+                if (!row.fireAt().isAfter(now) && seen.add(timer.entity())) {
+                    String holder =
+                            holder(timer).map(MemoryTransaction::toString).orElse("");
+                    byHolder.putIfAbsent(holder, new Blocked(timer.key(), timer.entity(), holder));
                 }
             }
-            return due;
+            return List.copyOf(byHolder.values());
         });
     }
 
+    @Override
+    public void awaitAndFire(
+            Blocked timer, Lock lock, Duration timeout, int limit, long bytes, Firing<MemoryTransaction> firing) {
+        nodeConnection.read(() -> {
+            database.transactions.awaitUnlocked(lock == Lock.ENTITY ? timer.entity() : timer.key(), timeout);
+            return fireClaimed(claim(other -> other.entity().equals(timer.entity()), limit), firing);
+        });
+    }
+
+    private List<TimerRow> inDueOrder() {
+        return database.timers
+                .all()
+                .sorted(Comparator.comparing(row -> row.timer().dueAt()))
+                .toList();
+    }
+
+    private Optional<MemoryTransaction> holder(Timer timer) {
+        return database.transactions.holder(timer.key()).or(() -> database.transactions.holder(timer.entity()));
+    }
+
+    private List<Due> claim(Predicate<Timer> selected, int limit) {
+        Instant now = database.clock.instant();
+        Set<EntityRef> ended = new HashSet<>();
+        List<Due> due = new ArrayList<>();
+        for (TimerRow row : inDueOrder()) {
+            Timer timer = row.timer();
+            boolean available = !row.fireAt().isAfter(now)
+                    && selected.test(timer)
+                    && holder(timer).isEmpty();
+            if (available && due.size() < limit && !ended.contains(timer.entity())) {
+                due.add(new Due(timer, target(row), row.attempts()));
+            } else if (row.cause() == null || row.cause().equals(LOCK_CONFLICT)) {
+                ended.add(timer.entity());
+            }
+        }
+        return due;
+    }
+
+    private boolean fireClaimed(List<Due> due, Firing<MemoryTransaction> firing) {
+        if (due.isEmpty()) {
+            return false;
+        }
+        try (MemoryTransaction tx = database.beginWithoutWaiting()) {
+            tx.wrote();
+            List<Key> finished = firing.fire(tx, appends, due);
+            finished.forEach(key -> tx.timers.put(key, Optional.empty()));
+            Instant expiresAt = database.clock.instant().plus(TimerProblems.DROPPED_FOR);
+            TimerProblems.dropped(due, finished)
+                    .forEach(problem -> tx.problemWrites.add(() -> database.problems.report(problem, expiresAt)));
+            tx.commit();
+        }
+        return true;
+    }
+
     private Target target(TimerRow timer) {
-        return database.entities
-                .row(timer.timer().entity())
-                .map(row -> row.deleted() || timer.entityVersion() < database.erasures.version(row.no())
-                        ? Target.GONE
-                        : Target.LIVE)
-                .orElse(Target.ABSENT);
+        EntityRef entity = timer.timer().entity();
+        EntityRow row = database.entities.row(entity).orElse(null);
+        if (row == null) {
+            return Target.ABSENT;
+        }
+        long erased = database.erasures.version(row.no());
+        if (timer.entityVersion() < erased || row.version() == erased) {
+            return Target.ERASED;
+        }
+        boolean deletedSince = timer.entityVersion() < database.entities.lastTombstone(entity);
+        return row.deleted() || deletedSince ? Target.DELETED : Target.LIVE;
     }
 
     @Override
@@ -120,10 +246,13 @@ final class MemoryTimers implements Timers<MemoryTransaction> {
             for (Retry retry : retries) {
                 database.timers
                         .find(retry.timer().key())
-                        .filter(row -> row.timer().equals(retry.timer()))
+                        .filter(row -> row.timer().equals(retry.timer())
+                                && !database.transactions.isLocked(row.timer().key()))
                         .ifPresent(row -> database.timers.put(new TimerRow(
                                 row.timer(),
-                                database.clock.instant().plus(retry.delay()),
+                                Collections.max(List.of(
+                                        row.timer().dueAt(),
+                                        database.clock.instant().plus(retry.delay()))),
                                 row.entityVersion(),
                                 row.attempts() + 1,
                                 retry.cause() == null ? row.cause() : retry.cause())));

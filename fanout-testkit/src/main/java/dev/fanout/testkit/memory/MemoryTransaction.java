@@ -4,8 +4,10 @@ package dev.fanout.testkit.memory;
 import dev.fanout.AppendRefusedException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.spi.internal.Timers;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -23,6 +25,7 @@ public final class MemoryTransaction implements AutoCloseable {
 
     final MemoryDatabase database;
     final boolean waits;
+    final Thread thread = Thread.currentThread();
 
     /** Everything below is guarded by the database's monitor. */
     final EntityTable.EntityWrites entities = new EntityTable.EntityWrites();
@@ -30,6 +33,7 @@ public final class MemoryTransaction implements AutoCloseable {
     final OutboxTable.OutboxWrites outbox = new OutboxTable.OutboxWrites();
     final ApplicationTable.ApplicationWrites rows = new ApplicationTable.ApplicationWrites();
     final Map<Timers.Key, Optional<TimerTable.TimerRow>> timers = new LinkedHashMap<>();
+    final List<Runnable> problemWrites = new ArrayList<>();
     final Set<Integer> notifications = new LinkedHashSet<>();
 
     /** The transaction whose lock this one is waiting for. Used for deadlock detection. */
@@ -80,6 +84,7 @@ public final class MemoryTransaction implements AutoCloseable {
         database.outbox.commit(outbox);
         database.rows.commit(rows);
         database.timers.commit(timers);
+        problemWrites.forEach(Runnable::run);
         for (int lane : notifications) {
             id.ifPresentOrElse(known -> database.wakes.appended(lane, known), () -> database.wakes.appended(lane));
         }

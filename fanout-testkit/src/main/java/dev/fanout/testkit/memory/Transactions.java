@@ -2,11 +2,14 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.FanoutException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks open transactions, their ids and their row locks. */
@@ -56,6 +59,25 @@ final class Transactions {
 
     boolean isLocked(Object row) {
         return locks.containsKey(row);
+    }
+
+    Optional<MemoryTransaction> holder(Object row) {
+        return Optional.ofNullable(locks.get(row));
+    }
+
+    /** Waits in real time until a row is unlocked. Does not wait for the calling thread's own transaction. */
+    void awaitUnlocked(Object row, Duration timeout) {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        try {
+            while (holder(row)
+                            .filter(tx -> !tx.thread.equals(Thread.currentThread()))
+                            .isPresent()
+                    && deadline - System.nanoTime() > 0) {
+                TimeUnit.NANOSECONDS.timedWait(database, deadline - System.nanoTime());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     private MemoryTransaction holderToWaitFor(MemoryTransaction transaction, Object row) {

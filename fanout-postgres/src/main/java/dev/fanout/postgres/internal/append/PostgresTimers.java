@@ -4,27 +4,22 @@ package dev.fanout.postgres.internal.append;
 import dev.fanout.AppendRefusedException;
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
-import dev.fanout.postgres.internal.jdbc.EventRowMapper;
+import dev.fanout.Status;
 import dev.fanout.postgres.internal.jdbc.HeaderJson;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Appends.EntityAppend;
 import dev.fanout.spi.Appends.NewEvent;
 import dev.fanout.spi.Causes;
+import dev.fanout.spi.internal.TimerProblems;
 import dev.fanout.spi.internal.Timers;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.Set;
-import java.util.UUID;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +31,7 @@ public final class PostgresTimers implements Timers<Connection> {
 
     private static final String LOCK_NOT_AVAILABLE = "55P03";
     private static final String DEADLOCK = "40P01";
+    private static final String QUERY_CANCELED = "57014";
 
     private final StoreContext storeContext;
     private final PostgresAppends appends;
@@ -49,7 +45,8 @@ public final class PostgresTimers implements Timers<Connection> {
     public Duration schedule(Connection tx, Timer timer) {
         String what = "scheduling a timer for " + timer.entity();
         List<NewEvent> events = timer.append().events();
-        try (PreparedStatement statement = prepareInApplication(tx, "append/schedule-timer")) {
+        try (PreparedStatement statement =
+                prepareInApplication(tx, "append/schedule-timer", "append/resolve-skipped-timer")) {
             storeContext.requiredVersion().timerScheduled();
             Parameters.of(statement)
                     .add(timer.dueAt().toString())
@@ -65,7 +62,9 @@ public final class PostgresTimers implements Timers<Connection> {
                     .add(texts(events, event -> event.id().toString()))
                     .add(texts(events, NewEvent::type))
                     .add(texts(events, NewEvent::payload))
-                    .add(texts(events, event -> HeaderJson.encode(event.headers())));
+                    .add(texts(events, event -> HeaderJson.encode(event.headers())))
+                    .add(TimerProblems.subject(timer.key()))
+                    .add(true);
             return MultiResults.of(statement).all(row -> micros(row.getLong(1))).stream()
                     .findFirst()
                     .orElseThrow(() -> new AppendRefusedException(what + ": the entity has no events yet, and a running"
@@ -78,17 +77,58 @@ public final class PostgresTimers implements Timers<Connection> {
 
     @Override
     public boolean cancel(Connection tx, Key key) {
-        try (PreparedStatement statement = prepareInApplication(tx, "append/cancel-timer")) {
-            Parameters.of(statement).add(key.tenant()).add(key.name());
+        try (PreparedStatement statement =
+                prepareInApplication(tx, "append/cancel-timer", "append/resolve-skipped-timer")) {
+            Parameters.of(statement)
+                    .add(key.tenant())
+                    .add(key.name())
+                    .add(TimerProblems.subject(key))
+                    .add(false);
             return MultiResults.of(statement).all(row -> row.getBoolean(1)).get(0);
         } catch (SQLException e) {
             throw appends.failure(tx, "cancelling a timer", e);
         }
     }
 
-    private PreparedStatement prepareInApplication(Connection tx, String name) throws SQLException {
+    @Override
+    public boolean accepts(Object tx) {
+        return tx instanceof Connection;
+    }
+
+    @Override
+    public void skipSchedule(Connection tx, Key key, EntityRef entity, String eventType) {
+        try (PreparedStatement statement = prepareInApplication(tx, "append/report-skipped-timer")) {
+            List<Status.Problem> problems = List.of(TimerProblems.skipped(key, entity), TimerProblems.MORE_SKIPPED);
+            Parameters.of(statement)
+                    .add(TimerProblems.SKIPPED_FOR.toMillis())
+                    .add(key.tenant())
+                    .add(key.name())
+                    .add(entity.type())
+                    .add(entity.id())
+                    .add(eventType)
+                    .add(texts(problems, Status.Problem::subject))
+                    .add(texts(problems, Status.Problem::cause))
+                    .add(texts(problems, Status.Problem::remedy))
+                    .add(TimerProblems.MAX_LISTED);
+            statement.execute();
+        } catch (SQLException e) {
+            throw appends.failure(tx, "checking a timer of " + entity, e);
+        }
+    }
+
+    @Override
+    public void skipCancel(Connection tx, Key key) {
+        try (PreparedStatement statement = prepareInApplication(tx, "append/resolve-skipped-timer")) {
+            Parameters.of(statement).add(TimerProblems.subject(key)).add(false);
+            statement.execute();
+        } catch (SQLException e) {
+            throw appends.failure(tx, "checking a timer", e);
+        }
+    }
+
+    private PreparedStatement prepareInApplication(Connection tx, String... names) throws SQLException {
         appends.requireWritable(tx);
-        return tx.prepareStatement(storeContext.statements().get(name));
+        return tx.prepareStatement(storeContext.statements().chain(names));
     }
 
     @Override
@@ -112,27 +152,93 @@ public final class PostgresTimers implements Timers<Connection> {
         // The connection is not wrapped for planner settings: begin-engine.sql sets them for the whole transaction.
         storeContext.connectionRunner().sharedTransaction("firing timers", (tx, timeout) -> {
             timeout.useForEngine();
-            List<Due> due = claim(tx, only, limit, bytes);
-            if (!due.isEmpty()) {
-                delete(tx, firing.fire(tx, due));
+            // The commit is durable, because a crash must not undo an event that a child has received.
+            String sql = storeContext
+                    .statements()
+                    .chain("jdbc/begin-engine", "jdbc/commit-durably", "append/limit-timer-lock-wait");
+            try (PreparedStatement statement = tx.prepareStatement(sql)) {
+                Parameters.of(statement).add(storeContext.idleTimeout());
+                statement.execute();
             }
-            return due;
+            TimerClaim claim = new TimerClaim(storeContext, tx, limit, bytes);
+            return fireClaimed(tx, only.isEmpty() ? claim.oldest() : claim.listed(only), firing);
         });
     }
 
-    /** The commit is durable, because a crash must not undo an event that a child has received. */
-    private List<Due> claim(Connection tx, List<Key> only, int limit, long bytes) throws SQLException {
-        String claim = only.isEmpty() ? "append/claim-due-timers" : "append/claim-listed-timers";
-        try (PreparedStatement statement = tx.prepareStatement(storeContext
-                .statements()
-                .chain("jdbc/begin-engine", "jdbc/commit-durably", "append/limit-timer-lock-wait", claim))) {
-            Parameters parameters = Parameters.of(statement).add(storeContext.idleTimeout());
-            if (!only.isEmpty()) {
-                parameters.add(texts(only, Key::tenant)).add(texts(only, Key::name));
+    @Override
+    public List<Blocked> blocked() {
+        return storeContext.connectionRunner().autocommit("looking for locked timers", connection -> {
+            String sql = storeContext.statements().chain("jdbc/plan-by-index", "append/read-blocked-timers");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                return MultiResults.of(statement)
+                        .skip(1)
+                        .all(row -> new Blocked(
+                                new Key(row.getString("tenant"), row.getString("key")),
+                                TimerClaim.entity(row),
+                                row.getString("holder")));
             }
-            parameters.add(limit).add(bytes);
-            return MultiResults.of(statement).skip(OPENING_RESULTS).all(PostgresTimers::due);
+        });
+    }
+
+    @Override
+    public void awaitAndFire(
+            Blocked timer, Lock lock, Duration timeout, int limit, long bytes, Firing<Connection> firing) {
+        storeContext.connectionRunner().sharedTransaction("firing timers", (tx, networkTimeout) -> {
+            networkTimeout.useForEngine();
+            return await(tx, timer, lock, timeout)
+                    && fireClaimed(tx, new TimerClaim(storeContext, tx, limit, bytes).of(timer.entity()), firing);
+        });
+    }
+
+    private boolean await(Connection tx, Blocked timer, Lock lock, Duration timeout) throws SQLException {
+        String sql = storeContext
+                .statements()
+                .chain(
+                        "jdbc/begin-engine",
+                        "jdbc/commit-durably",
+                        "append/await-timer-lock",
+                        "append/limit-timer-lock-wait");
+        try (PreparedStatement statement = tx.prepareStatement(sql)) {
+            Parameters.of(statement)
+                    .add(storeContext.idleTimeout())
+                    .add((timeout.toMillis() + 1) + "ms")
+                    .add(lock == Lock.ENTITY)
+                    .add(timer.entity().tenant())
+                    .add(timer.entity().type())
+                    .add(timer.entity().id())
+                    .add(timer.key().tenant())
+                    .add(timer.key().name());
+            statement.execute();
+            return true;
+        } catch (SQLException e) {
+            if (!QUERY_CANCELED.equals(e.getSQLState())) {
+                throw e;
+            }
+            tx.rollback();
+            return false;
         }
+    }
+
+    private boolean fireClaimed(Connection tx, List<Due> due, Firing<Connection> firing) throws SQLException {
+        if (due.isEmpty()) {
+            return false;
+        }
+        List<Key> finished = firing.fire(tx, appends, due);
+        delete(tx, finished);
+        for (Status.Problem dropped : TimerProblems.dropped(due, finished)) {
+            try (PreparedStatement statement =
+                    tx.prepareStatement(storeContext.statements().get("cluster/report-problem"))) {
+                Parameters.of(statement)
+                        .add(dropped.kind())
+                        .add(dropped.subject())
+                        .add(dropped.severity().name())
+                        .add(dropped.cause())
+                        .add(dropped.remedy())
+                        .add(TimerProblems.DROPPED_FOR.toMillis());
+                statement.execute();
+            }
+        }
+        return true;
     }
 
     private void delete(Connection tx, List<Key> keys) throws SQLException {
@@ -141,35 +247,6 @@ public final class PostgresTimers implements Timers<Connection> {
             Parameters.of(statement).add(texts(keys, Key::tenant)).add(texts(keys, Key::name));
             statement.execute();
         }
-    }
-
-    private static Due due(ResultSet row) throws SQLException {
-        String[] ids = array(row, "event_ids");
-        String[] types = array(row, "event_types");
-        String[] payloads = array(row, "payloads");
-        String[] headers = array(row, "headers");
-        List<NewEvent> events = new ArrayList<>(ids.length);
-        for (int i = 0; i < ids.length; i++) {
-            boolean deleted = i == ids.length - 1 && row.getBoolean("deletes");
-            events.add(new NewEvent(
-                    UUID.fromString(ids[i]), types[i], payloads[i], HeaderJson.decode(headers[i]), deleted, List.of()));
-        }
-        EntityRef entity =
-                new EntityRef(row.getString("tenant"), row.getString("entity_type"), row.getString("entity_id"));
-        EntityAppend append = new EntityAppend(
-                entity,
-                OptionalLong.empty(),
-                OptionalLong.empty(),
-                Optional.empty(),
-                events,
-                Optional.ofNullable(row.getString("idempotency_key")));
-        Timer timer = new Timer(
-                new Key(entity.tenant(), row.getString("key")),
-                EventRowMapper.instant(row.getLong("due_at")),
-                append,
-                Set.of(array(row, "streams")),
-                row.getBoolean("history_only"));
-        return new Due(timer, Target.valueOf(row.getString("target")), row.getInt("attempts"));
     }
 
     @Override
@@ -253,11 +330,7 @@ public final class PostgresTimers implements Timers<Connection> {
         return Duration.of(micros, ChronoUnit.MICROS);
     }
 
-    private static String[] array(ResultSet row, String column) throws SQLException {
-        return (String[]) row.getArray(column).getArray();
-    }
-
-    private static <E> String[] texts(List<E> items, Function<E, @Nullable String> text) {
+    static <E> String[] texts(List<E> items, Function<E, @Nullable String> text) {
         return items.stream().map(text).toArray(String[]::new);
     }
 }

@@ -2,15 +2,13 @@
 -- MUST NOT wait: the application locks a timer and its entity in either order. A timer whose entity is locked is left untouched and
 -- does not count towards the limit. An entity that does not exist has no lock; limit-timer-lock-wait.sql covers its insertion.
 select c.tenant, c.key, (extract(epoch from c.due_at) * 1000000)::bigint as due_at, c.entity_type, c.entity_id, c.idempotency_key,
-       c.deletes, c.history_only, c.streams, c.event_ids, c.event_types, c.payloads, c.headers, c.attempts, c.target
+       c.deletes, c.history_only, c.streams, c.event_ids, c.event_types, c.payloads, c.headers, c.attempts, c.absent
   from (select l.*, sum(l.size) over (rows unbounded preceding) as bytes
-          from (select t.*, case when e.no is null then 'ABSENT'
-                                 when e.deleted or t.entity_version < (select r.version from ${schema}.erasure r where r.entity_no = e.no)
-                                 then 'GONE' else 'LIVE' end as target
+          from (select t.*, e.no is null as absent
                   from candidate d
                   left join lateral (select k.no from ${schema}.entity k
                                       where k.tenant = d.tenant and k.type = d.entity_type and k.id = d.entity_id limit 1) seen on true
-                  left join lateral (select k.no, k.deleted from ${schema}.entity k
+                  left join lateral (select k.no from ${schema}.entity k
                                       where k.no = seen.no limit 1 for no key update skip locked) e on true
                  cross join lateral (select o.* from ${schema}.timer o
                                       where o.tenant = d.tenant and o.key = d.key and (seen.no is null or e.no is not null)

@@ -4,7 +4,7 @@
 --   · 8 events to examine
 -- Reads: event by a range of its primary key, and by (entity, version) for the entities found; log, at most 2,048 records per
 --   partition if log_chunk is up to date; log_chunk, outbox, parked_event, queue_item, queue_held and queue_undecided, all of them
--- Writes: event, gate, queue_receipt, pruned, expired_type, erased_type · Locks: those rows
+-- Writes: event, timer, gate, queue_receipt, pruned, expired_type, erased_type · Locks: those rows
 -- Returns how many were removed, the seq to continue after, whether more may follow, and the children that prevent pruning.
 -- MUST be one statement: in a single snapshot, a committed event is in the outbox, in a log, parked or queued, or has left them all.
 -- Sets are compared by GROUP BY, by probes, or by a binary search in a sorted array (width_bucket): without statistics, the planner
@@ -148,8 +148,8 @@ with recursive given as materialized (
                                    over (partition by j.entity_no order by j.version) as key_covers_below
                      from judged j) v
             where v.removable and v.version >= coalesce(v.key_covers_below, 0)))
-    returning e.entity_no, e.version, e.type
-), entities as materialized (
+    returning e.entity_no, e.version, e.type, e.deleted
+), ${include:outdated-timers}, entities as materialized (
     select r.entity_no, r.versions, r.event_types, (select o.type from ${schema}.entity o where o.no = r.entity_no limit 1) as type
       from (select x.entity_no, pg_catalog.array_agg(x.version) as versions, pg_catalog.array_agg(x.type) as event_types
               from removed x group by x.entity_no) r

@@ -1,6 +1,6 @@
 -- Deletes old events, and records that the history of their streams is incomplete.
 -- Parameters: 1 seq to start after · 2 cutoff time (microseconds) · 3 as 1 · 4 limit · 5 cutoff time (microseconds)
--- Reads: event by a range of its primary key; log, outbox, parked_event, queue_item, queue_held, queue_undecided and tenant_log, all of them · Writes: event, pruned
+-- Reads: event by a range of its primary key; log, outbox, parked_event, queue_item, queue_held, queue_undecided and tenant_log, all of them · Writes: event, timer, pruned
 -- Locks: those rows
 -- Returns how many were removed, and the highest seq among them.
 -- MUST be one statement: in a single snapshot, a committed event is in the outbox, in the log, or has left both.
@@ -21,8 +21,9 @@ with recursive ${include:ended-sets}, ${include:pruning-guards}, old as material
        and (select f.seq from ${schema}.event f where f.entity_no = v.entity_no order by f.version limit 1) > ?
      order by v.seq limit ?
 ), removed as (
-    delete from ${schema}.event e where e.seq = any (array(select o.seq from old o)) returning e.seq, e.streams
-), recorded as (
+    delete from ${schema}.event e where e.seq = any (array(select o.seq from old o))
+    returning e.seq, e.streams, e.entity_no, e.version, e.deleted
+), ${include:outdated-timers}, recorded as (
     insert into ${schema}.pruned as p (stream, before)
     select distinct s.no, timestamptz 'epoch' + ?::bigint * interval '1 microsecond'
       from removed r cross join lateral unnest(r.streams) s (no)

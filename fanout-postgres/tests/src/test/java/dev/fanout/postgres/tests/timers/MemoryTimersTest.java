@@ -2,25 +2,97 @@
 package dev.fanout.postgres.tests.timers;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.Fanout;
 import dev.fanout.Status;
+import dev.fanout.spi.Appends;
+import dev.fanout.spi.Cursors;
 import dev.fanout.spi.Store;
 import dev.fanout.testkit.AppendRecorder;
+import dev.fanout.testkit.TestTime;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
+import dev.fanout.testkit.memory.SteppingClock;
+import dev.fanout.testkit.spi.ForwardingStore;
+import dev.fanout.testkit.spi.VirtualPlatform;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 class MemoryTimersTest extends TimersContract<MemoryTransaction> {
 
-    private final MemoryDatabase database = MemoryDatabase.create();
+    private final VirtualPlatform time = VirtualPlatform.seeded(1);
+    private final SteppingClock clock = SteppingClock.over(time::nanoTime, Instant.parse("2026-01-01T00:00:00Z"));
+    private final MemoryDatabase database = MemoryDatabase.create(clock);
 
     @Override
     Store<MemoryTransaction> store() {
-        return database.connect();
+        return database.connect(time.another());
+    }
+
+    @Override
+    Instant now() {
+        return clock.instant();
+    }
+
+    @Override
+    void until(BooleanSupplier condition) {
+        assertThat(time.passUntil(condition, Duration.ofMinutes(1))).isLessThanOrEqualTo(Duration.ofMinutes(1));
+    }
+
+    /** Follows {@link TestTime#advance}, which waits in real time. */
+    @Override
+    Status advance(Duration by, Fanout<MemoryTransaction> fanout) {
+        time.pass(Duration.ofSeconds(3));
+        fanout.stop(Duration.ofSeconds(30));
+        database.advanceTime(by);
+        fanout.start();
+        time.pass(Duration.ofSeconds(3));
+        return fanout.status();
+    }
+
+    @Test
+    void test_time_fires_a_timer_on_a_store_with_threads() throws Exception {
+        Fanout<MemoryTransaction> fanout =
+                started(Fanout.builder(database.connect()).stream("orders", s -> s.entities("order")));
+        schedule(fanout, "expire", Duration.ofHours(1), event(ORDER, "expired"));
+
+        TestTime.advance(Duration.ofHours(1), fanout);
+
+        assertThat(types(fanout, ORDER)).containsExactly("expired");
+    }
+
+    @Test
+    void a_decorator_with_another_handle_type_fires_timers_and_refuses_to_schedule() throws Exception {
+        schedule(built(orders()), "expire", Duration.ZERO, event(ORDER, "expired"));
+        AppendRecorder<String> handles = AppendRecorder.create();
+        Store<MemoryTransaction> delegate = store();
+        Store<String> decorator = new ForwardingStore<>(delegate) {
+            @Override
+            public Appends<String> appends() {
+                return handles.appends();
+            }
+
+            @Override
+            @SuppressWarnings("unchecked") // no transactional child uses the handle
+            public Cursors<String> cursors() {
+                return (Cursors<String>) (Cursors<?>) delegate.cursors();
+            }
+        };
+        try (handles;
+                Fanout<String> fanout = Fanout.builder(decorator).stream("orders", s -> s.entities("order"))
+                        .build()) {
+            fanout.start();
+            until(() -> !database.history(ORDER).isEmpty());
+
+            assertThatThrownBy(() -> fanout.schedule("tx", "key", now(), event(ORDER, "expired")))
+                    .isInstanceOf(UnsupportedOperationException.class)
+                    .hasMessageContaining("transaction handle");
+            assertThatThrownBy(() -> fanout.cancel("tx", "key")).isInstanceOf(UnsupportedOperationException.class);
+        }
     }
 
     @Test

@@ -21,12 +21,20 @@ import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @FanoutTest
 @Tag("long")
@@ -108,6 +116,51 @@ class PostgresTimersTest extends TimersContract<Connection> {
         await().until(() -> database.number("select count(*) from fanout.timers") == 0);
         assertThat(database.number("select count(*) from fanout.event where type = 'ticked'"))
                 .isEqualTo(510);
+    }
+
+    /** Each bidder holds its locks for 100 ms while the others queue, so the entity is almost never free. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_timer_fires_on_a_busy_entity_while_another_stays_locked(boolean locksTimerFirst) throws Exception {
+        Fanout<Connection> fanout = built(orders());
+        for (EntityRef entity : List.of(OTHER, ORDER)) {
+            append(fanout, event(entity, "opened"));
+            schedule(fanout, entity.id(), ZERO, event(entity, "closed"));
+        }
+        AtomicBoolean open = new AtomicBoolean(true);
+        AtomicInteger bids = new AtomicInteger();
+        Callable<Boolean> bidder = () -> {
+            try (Connection tx = Engines.writer(database.dataSource());
+                    Statement work = tx.createStatement()) {
+                while (open.get()) {
+                    if (locksTimerFirst) {
+                        fanout.schedule(tx, ORDER.id(), Instant.EPOCH, event(ORDER, "closed"));
+                    }
+                    fanout.append(tx, event(ORDER, "bid"));
+                    work.execute("select pg_sleep(0.1)");
+                    tx.commit();
+                    bids.incrementAndGet();
+                }
+            }
+            return true;
+        };
+        ExecutorService threads = Executors.newCachedThreadPool();
+        List<Future<Boolean>> bidders =
+                Stream.generate(() -> threads.submit(bidder)).limit(4).toList();
+        try (Connection idle = Engines.writer(database.dataSource())) {
+            fanout.append(idle, event(OTHER, "undone"));
+            until(() -> bids.get() >= 4);
+            fanout.start();
+            int before = bids.get();
+            until(() -> types(fanout, ORDER).contains("closed") || bids.get() > before + 100);
+            assertThat(types(fanout, ORDER)).contains("closed");
+        } finally {
+            open.set(false);
+            threads.shutdown();
+        }
+        for (Future<Boolean> ended : bidders) {
+            assertThat(ended.get()).isTrue();
+        }
     }
 
     @Test

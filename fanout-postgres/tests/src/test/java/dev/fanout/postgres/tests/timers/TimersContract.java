@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
@@ -84,13 +85,25 @@ abstract class TimersContract<T> {
                 .atMost(Engines.PATIENCE);
     }
 
+    Instant now() {
+        return Instant.now();
+    }
+
+    void until(BooleanSupplier condition) {
+        await().until(condition::getAsBoolean);
+    }
+
+    Status advance(Duration by, Fanout<T> fanout) {
+        return TestTime.advance(by, fanout);
+    }
+
     static Append event(EntityRef entity, String type) {
         return Append.to(entity).eventJson(type, "{}");
     }
 
-    static <T> void schedule(Fanout<T> fanout, String key, Duration in, Append append) throws Exception {
+    void schedule(Fanout<T> fanout, String key, Duration in, Append append) throws Exception {
         fanout.inTransaction(tx -> {
-            fanout.schedule(tx, key, Instant.now().plus(in), append);
+            fanout.schedule(tx, key, now().plus(in), append);
             return key;
         });
     }
@@ -132,9 +145,9 @@ abstract class TimersContract<T> {
         assertThat(cancel(fanout, "acme", "expire")).isTrue();
         assertThat(cancel(fanout, "acme", "expire")).isFalse();
 
-        TestTime.advance(ofMinutes(20), fanout);
+        advance(ofMinutes(20), fanout);
         assertThat(received).extracting(Event::type).containsExactly("placed");
-        TestTime.advance(ofMinutes(10), fanout);
+        advance(ofMinutes(10), fanout);
 
         assertThat(received).extracting(Event::type).containsExactly("placed", "expired", "noted");
         assertThat(received.get(2).payload().json()).isEqualTo("[\"a,\\\"{b}\"]");
@@ -149,14 +162,14 @@ abstract class TimersContract<T> {
     @Test
     void a_timer_creates_its_entity_and_is_not_early() throws Exception {
         Fanout<T> fanout = started(orders());
-        Instant dueAt = Instant.now().plusMillis(200);
+        Instant dueAt = now().plusMillis(200);
         fanout.inTransaction(tx -> {
             fanout.schedule(tx, "soon", dueAt, event(ORDER, "expired").key("once"));
             fanout.schedule(tx, "again", dueAt, event(ORDER, "expired").key("once"));
             return dueAt;
         });
 
-        await().until(() -> !received.isEmpty());
+        until(() -> !received.isEmpty());
 
         assertThat(received.get(0).occurredAt()).isAfterOrEqualTo(dueAt);
         assertThat(cancel(fanout, "soon") || cancel(fanout, "again")).isFalse();
@@ -167,7 +180,7 @@ abstract class TimersContract<T> {
     void mistakes_fail_in_the_caller_and_leave_its_transaction_usable() throws Exception {
         Fanout<T> fanout = built(orders());
         Append valid = event(ORDER, "expired");
-        Instant now = Instant.now();
+        Instant now = now();
         fanout.inTransaction(tx -> {
             for (Append invalid : List.of(
                     valid.stateJson("{}"),
@@ -201,11 +214,84 @@ abstract class TimersContract<T> {
         schedule(fanout, "delete", ofHours(1), event(deletedByTimer, "closed").deleted());
         schedule(fanout, "late", ofHours(2), event(deletedByTimer, "late"));
 
-        TestTime.advance(ofHours(3), fanout);
+        advance(ofHours(3), fanout);
 
         assertThat(types(fanout, ORDER)).containsExactly("order.deleted");
         assertThat(types(fanout, deletedByTimer)).containsExactly("closed", "order.deleted");
         assertThat(cancel(fanout, "expire") || cancel(fanout, "late")).isFalse();
+    }
+
+    @Test
+    void a_timer_of_a_deleted_entity_is_visibly_dropped_and_spares_its_successor() throws Exception {
+        Fanout<T> fanout = started(orders());
+        append(fanout, event(ORDER, "opened"));
+        schedule(fanout, "abandon", ofHours(1), Append.to(ORDER).deleted());
+        append(fanout, Append.to(ORDER).deleted());
+        schedule(fanout, "remind", ofHours(2), event(ORDER, "reminded"));
+        append(fanout, event(ORDER, "reopened"));
+
+        Status status = advance(ofHours(2), fanout);
+
+        assertThat(types(fanout, ORDER)).containsExactly("opened", "order.deleted", "reopened", "reminded");
+        assertThat(status.isHealthy()).isTrue();
+        assertThat(status.problems()).singleElement().satisfies(problem -> {
+            assertThat(problem.kind()).isEqualTo("timer_dropped");
+            assertThat(problem.cause()).contains("'abandon'");
+        });
+    }
+
+    @Test
+    void overdue_timers_of_one_entity_fire_in_due_order() throws Exception {
+        Fanout<T> fanout = built(orders());
+        schedule(fanout, "delete", ofHours(-1), Append.to(ORDER).deleted());
+        schedule(fanout, "remind", ofHours(-2), event(ORDER, "reminded"));
+
+        fanout.start();
+        until(() -> !received.isEmpty());
+
+        assertThat(types(fanout, ORDER)).containsExactly("reminded", "order.deleted");
+    }
+
+    @Test
+    void the_status_lists_the_timers_that_a_new_projection_lacks_after_its_rebuild() throws Exception {
+        Fanout<T> earlier = started(orders());
+        append(earlier, event(ORDER, "placed"));
+        append(earlier, event(EntityRef.of("order", "2"), "placed").eventJson("paid", "{}"));
+        until(() -> received.size() == 3);
+        AtomicReference<Fanout<T>> self = new AtomicReference<>();
+        TransactionalProjection<T> deadlines = new TransactionalProjection<>() {
+            @Override
+            public Outcome apply(Event event, T tx) {
+                String key = "expire/" + event.entity().id();
+                if (event.type().equals("placed")) {
+                    self.get().schedule(tx, key, now().plus(ofHours(1)), event(event.entity(), "expired"));
+                } else {
+                    self.get().cancel(tx, key);
+                }
+                return Outcome.applied();
+            }
+
+            @Override
+            public void reset(T tx) {}
+        };
+        earlier.close();
+        Fanout<T> fanout = built(orders().child("deadlines", c -> c.of("orders").transactional(deadlines)));
+        self.set(fanout);
+        fanout.start();
+
+        assertThat(skippedByRebuild(fanout)).containsExactly(ORDER.tenant() + "/expire/1");
+        assertThat(skippedByRebuild(fanout, Rebuilds.Option.SIDE_EFFECTS)).isEmpty();
+        assertThat(skippedByRebuild(fanout)).isEmpty();
+        assertThat(cancel(fanout, "expire/1")).isTrue();
+    }
+
+    private List<String> skippedByRebuild(Fanout<T> fanout, Rebuilds.Option... options) {
+        fanout.rebuilds().start("deadlines", options);
+        until(() -> fanout.rebuilds().latest("deadlines").orElseThrow().state().isOver());
+        return fanout.status().problems().stream()
+                .filter(problem -> problem.kind().equals("timer_skipped"))
+                .map(Status.Problem::subject)
+                .toList();
     }
 
     @Test
@@ -237,10 +323,10 @@ abstract class TimersContract<T> {
                 .upcaster(Upcaster.ofMap("expired", 1, payload -> payload.put("new", payload.remove("old")))));
         Fanout<T> unrelated = started(bare());
 
-        TestTime.advance(ofHours(1), unrelated);
+        advance(ofHours(1), unrelated);
         later.start();
 
-        await().until(() -> received.size() == 2);
+        until(() -> received.size() == 2);
         assertThat(received).allMatch(event -> event.payload().json().contains("new"));
     }
 
@@ -253,9 +339,9 @@ abstract class TimersContract<T> {
         Fanout<T> fanout = started(orders());
         fanout.deleteStream("legacy");
         // Starts a node whose layout lacks the stream.
-        TestTime.advance(Duration.ZERO, fanout);
+        advance(Duration.ZERO, fanout);
 
-        Status status = TestTime.advance(ofHours(2), fanout);
+        Status status = advance(ofHours(2), fanout);
 
         assertThat(types(fanout, ORDER)).containsExactly("expired");
         assertThat(status.problems()).singleElement().satisfies(problem -> {
@@ -264,7 +350,7 @@ abstract class TimersContract<T> {
             assertThat(problem.cause()).contains("[legacy] were deleted");
         });
         built(orders().stream("legacy", s -> s));
-        await().until(() -> fanout.status().problems().isEmpty());
+        until(() -> fanout.status().problems().isEmpty());
         assertThat(types(fanout, ORDER)).containsExactly("expired", "kept");
     }
 
@@ -276,7 +362,7 @@ abstract class TimersContract<T> {
             public Outcome apply(Event event, T tx) {
                 received.add(event);
                 if (event.type().equals("placed")) {
-                    self.get(0).schedule(tx, "expire", Instant.now().plus(ofHours(1)), event(ORDER, "expired"));
+                    self.get(0).schedule(tx, "expire", now().plus(ofHours(1)), event(ORDER, "expired"));
                     self.get(0).cancel(tx, "remind");
                 }
                 return Outcome.applied();
@@ -290,7 +376,7 @@ abstract class TimersContract<T> {
         self.add(fanout);
         fanout.start();
         append(fanout, event(ORDER, "placed"));
-        TestTime.advance(ofHours(1), fanout);
+        advance(ofHours(1), fanout);
         assertThat(types(fanout, ORDER)).containsExactly("placed", "expired");
         schedule(fanout, "remind", ofHours(1), event(ORDER, "reminded"));
 
@@ -321,7 +407,7 @@ abstract class TimersContract<T> {
         Fanout<T> fanout = withParkedDeadline();
 
         fanout.rebuilds().start("deadlines", Rebuilds.Option.BESIDE);
-        await().untilAsserted(() -> assertThat(fanout.status().problems())
+        until(() -> fanout.status().problems().stream()
                 .anyMatch(problem -> problem.kind().equals("switch_blocked")
                         && problem.toString().contains("neither schedules nor cancels timers")));
         requeueDeadline(fanout);
@@ -348,7 +434,7 @@ abstract class TimersContract<T> {
         class Deadlines implements TransactionalProjection<T>, Generations<TransactionalProjection<T>> {
             @Override
             public Outcome apply(Event event, T tx) {
-                self.get().schedule(tx, "expire", Instant.now().plus(ofHours(1)), event(ORDER, "expired"));
+                self.get().schedule(tx, "expire", now().plus(ofHours(1)), event(ORDER, "expired"));
                 return failing.get() ? Outcome.park("not ready") : Outcome.applied();
             }
 
@@ -365,14 +451,14 @@ abstract class TimersContract<T> {
         self.set(fanout);
         fanout.start();
         append(fanout, event(ORDER, "placed"));
-        await().until(() -> !fanout.children().parked("deadlines").isEmpty());
+        until(() -> !fanout.children().parked("deadlines").isEmpty());
         failing.set(false);
         return fanout;
     }
 
     private void requeueDeadline(Fanout<T> fanout) {
         fanout.children().requeue("deadlines");
-        await().until(() -> fanout.children().parked("deadlines").isEmpty());
+        until(() -> fanout.children().parked("deadlines").isEmpty());
     }
 
     private void assertRebuiltWithTimer(Fanout<T> fanout) throws Exception {
@@ -387,9 +473,9 @@ abstract class TimersContract<T> {
                 .child("later", c -> c.of("orders").delay(ofDays(3)).projection(recording)));
         append(fanout, event(ORDER, "placed").eventJson("paid", "{}"));
 
-        TestTime.advance(ofDays(2), fanout);
+        advance(ofDays(2), fanout);
         assertThat(received).isEmpty();
-        TestTime.advance(ofDays(400), fanout);
+        advance(ofDays(400), fanout);
 
         assertThat(received).extracting(Event::type).containsExactly("placed", "paid");
     }
