@@ -67,6 +67,11 @@ final class Connection {
         return committed;
     }
 
+    /** Notifies the workloads of a call that has taken effect. */
+    void returned(String method) {
+        context.workloads().forEach(workload -> workload.afterCall(method));
+    }
+
     private void beforeCall() {
         stall();
         if (isDown() || !context.isDatabaseUp()) {

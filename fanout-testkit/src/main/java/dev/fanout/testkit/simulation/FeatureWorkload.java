@@ -66,6 +66,9 @@ interface FeatureWorkload {
     /** Schedules the workload, after the first nodes have started. */
     default void start(Cluster cluster) {}
 
+    /** Observes a store call that has returned, before a fault can lose or delay its response. */
+    default void afterCall(String method) {}
+
     /** Ends the workload, after the faults have stopped and the missing nodes have been replaced. */
     default void stop() {}
 

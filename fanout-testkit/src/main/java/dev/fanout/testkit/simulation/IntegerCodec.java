@@ -24,6 +24,8 @@ final class IntegerCodec implements Codec {
 
     @Override
     public void check(String json) {
-        decode(json, Integer.class);
+        if (!json.equals("null")) { // the payload of a tombstone
+            decode(json, Integer.class);
+        }
     }
 }

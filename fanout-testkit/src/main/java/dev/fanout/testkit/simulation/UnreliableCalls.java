@@ -77,7 +77,9 @@ record UnreliableCalls(Object target, Connection connection) implements Invocati
 
     private Optional<Object> call(Method method, Object @Nullable [] arguments) {
         try {
-            return Optional.ofNullable(method.invoke(target, arguments));
+            Object result = method.invoke(target, arguments);
+            connection.returned(method.getName());
+            return Optional.ofNullable(result);
         } catch (InvocationTargetException thrown) {
             if (thrown.getCause() instanceof Error error) {
                 throw error;

@@ -87,6 +87,7 @@ final class Generator {
             }
         }
         operations.addAll(generator.ending());
+        TimerOperation.insert(operations, seed);
         return operations;
     }
 

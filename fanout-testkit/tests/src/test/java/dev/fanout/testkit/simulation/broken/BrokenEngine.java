@@ -78,6 +78,11 @@ enum BrokenEngine {
             "limit, bytes, delay);",
             "limit, bytes, delay.minusMillis(1));"),
 
+    TIMER_OUTLIVES_DELETION(
+            "a timer of a deleted entity fires after its id was reopened",
+            "dev.fanout.testkit.memory.MemoryTimers",
+            " || deletedSince",
+            ""),
     LOSS_UNCOUNTED(
             "records that were removed before their delivery are not counted as lost",
             "dev.fanout.internal.delivery.BatchPlan",
