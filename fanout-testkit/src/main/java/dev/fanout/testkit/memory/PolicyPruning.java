@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.Queue;
 import dev.fanout.Rebuild;
 import dev.fanout.spi.Appends;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Queues.Behind;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.HistoryPolicies.Batch;
 import dev.fanout.spi.internal.HistoryPolicies.Rule;
@@ -97,8 +99,15 @@ final class PolicyPruning {
         return database.rebuilds.running().stream()
                         .anyMatch(one -> one.attachment() == child.no() && one.state() != Rebuild.State.DROPPING)
                 || partitions(layout.stream(child.stream()).orElseThrow())
-                        .anyMatch(at -> database.log.first(at)
-                                > database.cursors.cursor(child, at.partition()).position());
+                        .anyMatch(at -> database.log.first(at) > position(child, at.partition()));
+    }
+
+    /** Returns the lowest position of a child's cursor and its queue instances that are catching up. */
+    private long position(Attachment child, int partition) {
+        return database.queues.behind(child.no(), partition).stream()
+                .filter(instance -> instance.state() == Queue.State.CATCHING_UP)
+                .mapToLong(Behind::position)
+                .reduce(database.cursors.cursor(child, partition).position(), Math::min);
     }
 
     private boolean isDue(EventRow event) {

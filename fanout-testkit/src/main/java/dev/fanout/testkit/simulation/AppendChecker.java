@@ -87,6 +87,9 @@ final class AppendChecker {
             Optional<EntityState> found = appends.find(tx, entity)
                     .map(row -> new EntityState(
                             row.version(), row.state().map(Payload::json).orElse("")));
+            long tombstone = context.model().erasures.tombstones().getOrDefault(entity, 0L);
+            committed.computeIfPresent(
+                    entity, (same, state) -> state.version() < tombstone ? new EntityState(tombstone, "") : state);
             Optional<EntityState> expected = Optional.ofNullable(committed.get(entity));
             if (!found.equals(expected)) {
                 context.violated(Invariant.NO_ORPHAN, entity + " is " + found + " instead of " + expected);

@@ -41,6 +41,7 @@ final class AttachmentModel {
     private final Map<Integer, PartitionModel> partitions = new TreeMap<>();
     private final Map<Long, EntityModel> entities = new HashMap<>();
     private final List<CommittedEffect> effects = new ArrayList<>();
+    private final ErasureModel erasures;
     private boolean ended;
     private boolean cancelled;
     private boolean reset;
@@ -117,10 +118,11 @@ final class AttachmentModel {
         boolean wasParked;
     }
 
-    AttachmentModel(Layout.Attachment attachment, Optional<Layout.Rebuilding> rebuild) {
+    AttachmentModel(Layout.Attachment attachment, Optional<Layout.Rebuilding> rebuild, ErasureModel erasures) {
         this.attachment = attachment;
         this.child = Child.named(attachment.declared());
         this.rebuild = rebuild;
+        this.erasures = erasures;
     }
 
     void addPartition(int partition, PartitionModel partitionModel) {
@@ -250,10 +252,16 @@ final class AttachmentModel {
     boolean isSettled(Entry entry) {
         EntityModel entityModel = entityModel(entry.entityNo());
         return !child.accepts(entry.type())
+                || mayFilterErased(entry)
                 || entityModel.acknowledged.containsKey(entry.version())
                 || entityModel.discarded.contains(entry.version())
                 || (child.latestOnly() && entityModel.gate >= entry.version())
                 || (entityModel.gate >= entry.version() && entry.log().isRepeat(entry));
+    }
+
+    /** Returns whether a record is erased, and reaches this child only if it may hold the entity. */
+    boolean mayFilterErased(Entry entry) {
+        return !child.acceptsTombstones() && erasures.covers(entry.entity(), entry.version());
     }
 
     void setPredecessor(@Nullable AttachmentModel other) {

@@ -3,6 +3,7 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.Appended;
 import dev.fanout.Applied;
+import dev.fanout.EntityRef;
 import dev.fanout.testkit.simulation.AttachmentModel.EntityModel;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -106,6 +107,9 @@ final class AwaitWorkload {
         }
 
         private boolean isCorrect(Applied answer) {
+            if ((answer == Applied.APPLIED || answer == Applied.FILTERED) && isGone()) {
+                return true;
+            }
             return switch (answer) {
                 case APPLIED ->
                     entityModels().stream()
@@ -119,6 +123,14 @@ final class AwaitWorkload {
                 case REBUILDING -> attachments().stream().anyMatch(AttachmentModel::isBackfilled);
                 case TIMED_OUT -> !mustArrive;
             };
+        }
+
+        /** Returns whether the engine no longer has the events from which it derives the outcome. */
+        private boolean isGone() {
+            EntityRef entity = write.appended().entity();
+            long first = write.appended().events().get(0).version();
+            return (!child.acceptsTombstones() && context.model().erasures.covers(entity, first))
+                    || write.appended().events().stream().anyMatch(event -> context.isPruned(entity, event.version()));
         }
 
         private OptionalLong lastAcceptedVersion() {

@@ -61,6 +61,10 @@ record Child(
         return !evenOnly || type.equals(EVEN);
     }
 
+    boolean acceptsTombstones() {
+        return accepts("asset.deleted");
+    }
+
     /** Returns the stream to which the child's events are originally appended. */
     String root() {
         return stream.equals(COPIES) ? ASSETS : stream;

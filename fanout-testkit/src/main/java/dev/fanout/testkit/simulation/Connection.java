@@ -22,6 +22,10 @@ final class Connection {
         this.process = process;
     }
 
+    SimulationContext context() {
+        return context;
+    }
+
     /** Makes the database unreachable for the given time. */
     void disconnectFor(Duration time) {
         downUntil = context.now() + time.toNanos();

@@ -194,6 +194,8 @@ final class FaultInjector {
         if (head > 1) {
             long from = context.random().nextInt((int) head - 1);
             long to = Math.min(head - 1, from + 1 + context.random().nextInt(3));
+            // pruning relies on retention removing the oldest records first
+            from = context.options().has(Use.HISTORY_POLICIES) ? 0 : from;
             context.database().removeRecords(at, from, to);
             context.model().removed(at, from, to);
         }

@@ -45,6 +45,7 @@ final class Model {
 
     final LeaseModel leaseModel;
     final LogModel logModel;
+    final ErasureModel erasures = new ErasureModel();
     private final ViolationReporter violations;
     private final DatabaseClock clock;
     private final Trace trace;
@@ -135,7 +136,7 @@ final class Model {
                 .filter(rebuild -> rebuild.attachment() == attachment.no())
                 .findFirst();
         AttachmentModel serving = current(attachment.declared());
-        AttachmentModel created = new AttachmentModel(attachment, rebuilding);
+        AttachmentModel created = new AttachmentModel(attachment, rebuilding, erasures);
         for (int partition = 0; partition < logModel.partitionsOf(attachment.stream()); partition++) {
             created.addPartition(
                     partition,

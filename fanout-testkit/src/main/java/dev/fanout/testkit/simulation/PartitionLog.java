@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 
 /** The model of a partition: every record ever published, including those since deleted. */
@@ -164,6 +165,11 @@ final class PartitionLog {
         removed.set((int) from, (int) Math.max(from, to));
         everRemoved.set((int) from, (int) Math.max(from, to));
         first = removed.nextClearBit((int) first);
+    }
+
+    /** Returns the entities of the whole stream, sorted. */
+    Set<EntityRef> entities() {
+        return new TreeSet<>(byEntity.keySet());
     }
 
     /** Returns an entity's records in the whole stream, oldest first. */

@@ -88,7 +88,8 @@ final class QueueChecker {
             violated(queue, "received " + description + ", which belongs to another tenant");
         }
         List<Entry> scope = model.logModel.retainedEntries(Child.QUEUE, entity);
-        if (scope.stream().anyMatch(entry -> entry.version() == claim.version() && !accepts(queue, entry))) {
+        if (!model.erasures.covers(entity, claim.version())
+                && scope.stream().anyMatch(entry -> entry.version() == claim.version() && !accepts(queue, entry))) {
             violated(queue, "received " + description + ", which its filter rejects");
         }
         if (queue.completed().contains(item)) {

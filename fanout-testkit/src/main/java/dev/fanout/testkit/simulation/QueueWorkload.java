@@ -148,11 +148,26 @@ final class QueueWorkload {
         Map<String, Long> missing = new TreeMap<>();
         instances.forEach((no, instance) -> {
             long left = context.model().logModel.count(Child.QUEUE, instance) - receivedCount(no, instance);
-            if (left != 0) {
+            if (left != 0 && !isExplainedByErasures(instance, left)) {
                 missing.put(instance.tenant() + "/" + instance.id(), left);
             }
         });
         return missing;
+    }
+
+    /** A filtered instance receives an erased event, of whatever type, only if it holds the entity. */
+    private boolean isExplainedByErasures(InstanceSpec instance, long missing) {
+        PartitionLog log =
+                context.model().logModel.anyLog(context.model().logModel.streamNo(Child.ASSETS));
+        ErasureModel erasures = context.model().erasures;
+        return !instance.filter().isAnyType()
+                && Math.abs(missing)
+                        <= erasures.tombstones().keySet().stream()
+                                .filter(entity -> entity.tenant().equals(instance.tenant()))
+                                .flatMap(entity -> log.entriesOf(entity).stream())
+                                .filter(entry -> erasures.covers(entry.entity(), entry.version())
+                                        && instance.filter().passesType(entry.type()) == (missing > 0))
+                                .count();
     }
 
     private long receivedCount(long no, InstanceSpec instance) {

@@ -6,6 +6,8 @@ import dev.fanout.Rebuilds;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.History;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.IncompleteRebuilds;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.simulation.AttachmentModel.EntityModel;
 import dev.fanout.testkit.simulation.AttachmentModel.PartitionModel;
@@ -13,8 +15,10 @@ import dev.fanout.testkit.simulation.PartitionLog.Entry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Simulates operators who rebuild children at random times from any process, in place or side by side, and checks the
@@ -25,6 +29,7 @@ final class RebuildWorkload {
     private final SimulationContext context;
     private final Cluster cluster;
     private final List<Child> children;
+    private final Set<Child> mayBeIncomplete = new HashSet<>();
 
     RebuildWorkload(SimulationContext context, Cluster cluster) {
         this.context = context;
@@ -66,6 +71,10 @@ final class RebuildWorkload {
         }
         if (context.random().nextInt(6) == 0) {
             options.add(Option.SIDE_EFFECTS);
+        }
+        if (context.options().has(Use.HISTORY_POLICIES) && context.random().nextInt(3) == 0) {
+            options.add(Option.INCOMPLETE);
+            mayBeIncomplete.add(child);
         }
         return options;
     }
@@ -119,9 +128,36 @@ final class RebuildWorkload {
             Entry entry = partitionModel.log.get(at);
             boolean lost = at >= partitionModel.startPosition && partitionModel.log.wasRemoved(at);
             if (attached.child.accepts(entry.type()) && !lost && !isAccountedFor(attached, entry)) {
-                context.violated(Invariant.REBUILT, attached + " was rebuilt and lacks " + entry);
+                checkMissing(attached, entry);
             }
         }
+    }
+
+    private void checkMissing(AttachmentModel attached, Entry entry) {
+        if (attached.mayFilterErased(entry)) {
+            return;
+        }
+        if (!context.isPruned(entry.entity(), entry.version())) {
+            context.violated(Invariant.REBUILT, attached + " was rebuilt and lacks " + entry);
+        } else if (!isSuperseded(attached, entry) && !isKnownIncomplete(attached)) {
+            context.violated(Invariant.HISTORY, attached + " lacks the pruned " + entry + " without a report");
+        }
+    }
+
+    private boolean isSuperseded(AttachmentModel attached, Entry entry) {
+        return attached.partition(0).history.entriesOf(entry.entity()).stream()
+                .anyMatch(later -> later.version() > entry.version() && attached.child.accepts(later.type()));
+    }
+
+    /** After a window, a rebuild needs the operator's consent. Otherwise it needs a report. */
+    private boolean isKnownIncomplete(AttachmentModel attached) {
+        Store<?> store = cluster.appendOnlyNode().store();
+        String subject = IncompleteRebuilds.subject(attached.child.name(), attached.attachment.generation());
+        return (mayBeIncomplete.contains(attached.child)
+                        && store.history().pruned().containsKey(attached.partition(0).history.stream()))
+                || store.distances().read().problems().stream()
+                        .anyMatch(problem -> problem.kind().equals(IncompleteRebuilds.KIND)
+                                && problem.subject().equals(subject));
     }
 
     private boolean isAccountedFor(AttachmentModel attached, Entry entry) {

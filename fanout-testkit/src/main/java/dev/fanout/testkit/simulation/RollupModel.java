@@ -13,8 +13,10 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -28,7 +30,10 @@ final class RollupModel {
     private RollupModel() {}
 
     private static Contribution contribution(Event event) {
-        long payload = Long.parseLong(event.payload().json());
+        return contribution(Long.parseLong(event.payload().json()));
+    }
+
+    private static Contribution contribution(long payload) {
         return switch ((int) (payload % 7)) {
             case 0 -> Contribution.unchanged();
             case 1 -> Contribution.nothing();
@@ -37,6 +42,7 @@ final class RollupModel {
     }
 
     static void apply(MemoryTransaction tx, List<Event> slab) {
+        slab.forEach(event -> recordPayload(tx, event));
         SortedMap<EntityRef, Share> newest = Changes.newest(slab, RollupModel::contribution);
         Map<EntityRef, Share> stored = new HashMap<>();
         newest.keySet().forEach(entity -> decode(tx.get(share(entity))).ifPresent(share -> stored.put(entity, share)));
@@ -46,6 +52,34 @@ final class RollupModel {
             add(tx, count(group.tenant(), group.name()), more.entities());
             add(tx, total(group.tenant(), group.name()), more.amount().longValueExact());
         });
+    }
+
+    /** Keeps the delivered payloads for the final check, because pruning and erasure remove them from the history. */
+    private static void recordPayload(MemoryTransaction tx, Event event) {
+        String row = payloads(event.entity());
+        tx.put(
+                row,
+                tx.get(row).orElse("") + event.version() + "=" + event.payload().json() + " ");
+    }
+
+    /** Returns the contribution of the highest applied version that has one. A repeated version changes nothing. */
+    private static Contribution lastContribution(String payloads) {
+        NavigableMap<Long, Contribution> byVersion = new TreeMap<>(Map.of(0L, Contribution.nothing()));
+        Stream.of(payloads.split(" ", -1))
+                .filter(pair -> !pair.isEmpty())
+                .map(pair -> pair.split("=", -1))
+                .forEach(pair -> {
+                    Contribution one =
+                            pair[1].equals("null") ? Contribution.nothing() : contribution(Long.parseLong(pair[1]));
+                    if (!(one instanceof Contribution.Unchanged)) {
+                        byVersion.putIfAbsent(Long.parseLong(pair[0]), one);
+                    }
+                });
+        return byVersion.lastEntry().getValue();
+    }
+
+    private static String payloads(EntityRef entity) {
+        return "payloads of " + entity;
     }
 
     private static String encode(Share share) {
@@ -68,6 +102,7 @@ final class RollupModel {
     static void clear(MemoryTransaction tx, Collection<EntityRef> entities) {
         for (EntityRef entity : entities) {
             tx.put(share(entity), "");
+            tx.put(payloads(entity), "");
             rows(entity.tenant()).forEach(row -> tx.put(row, ""));
         }
     }
@@ -77,13 +112,9 @@ final class RollupModel {
         TransactionalEffects effects = context.model().effects();
         Map<String, Long> recomputed = new HashMap<>();
         effects.entities(Child.TOTALS).forEach(entity -> {
-            List<Long> versions = effects.versions(Child.TOTALS, entity);
             rows(entity.tenant()).forEach(row -> recomputed.putIfAbsent(row, 0L));
-            Contribution last = context.database().history(entity).stream()
-                    .filter(event -> versions.contains(event.version()))
-                    .map(event -> event.deleted() ? Contribution.nothing() : contribution(event))
-                    .filter(contribution -> !(contribution instanceof Contribution.Unchanged))
-                    .reduce(Contribution.nothing(), (older, newer) -> newer);
+            Contribution last =
+                    lastContribution(context.database().row(payloads(entity)).orElse(""));
             if (last instanceof Member member) {
                 recomputed.merge(count(entity.tenant(), member.group()), 1L, Long::sum);
                 recomputed.merge(

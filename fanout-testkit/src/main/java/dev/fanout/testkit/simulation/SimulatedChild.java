@@ -131,7 +131,8 @@ final class SimulatedChild
 
     /** A filter function that accepts every event and fails with the given probability. */
     boolean passes(Event event, double failureProbability) {
-        if (context.injects(Fault.FAILING_CHILDREN, failureProbability)) {
+        // a failure would reject a tombstone
+        if (!event.erased() && context.injects(Fault.FAILING_CHILDREN, failureProbability)) {
             new ProjectionCall(event, null, ownershipOf(event)).fail();
             throw new IllegalStateException("simulated transient failure");
         }
@@ -225,6 +226,7 @@ final class SimulatedChild
         }
 
         void begin() {
+            ErasureWorkload.delivering(context, child, generation, event);
             if (ownership != null) {
                 context.model().delivering(target, ownership.lease(), event);
             }

@@ -12,9 +12,12 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Random;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The shared state of a run: time, randomness, the database, the model and any invariant violation. */
@@ -87,6 +90,16 @@ final class SimulationContext implements ViolationReporter {
 
     QueueChecker queueChecker() {
         return queueChecker;
+    }
+
+    /** Returns the versions of an entity that the history holds. */
+    NavigableSet<Long> storedVersions(EntityRef entity) {
+        return database.history(entity).stream().map(Event::version).collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Returns whether a policy has removed a committed event. */
+    boolean isPruned(EntityRef entity, long version) {
+        return options.has(Use.HISTORY_POLICIES) && !storedVersions(entity).contains(version);
     }
 
     /** Returns the tenants of the run. */

@@ -133,7 +133,7 @@ final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
 
     @Override
     public Erasures erasures() {
-        return route(Erasures.class, store.erasures());
+        return route(Erasures.class, new RecordingErasures(store, connection.context()));
     }
 
     @Override

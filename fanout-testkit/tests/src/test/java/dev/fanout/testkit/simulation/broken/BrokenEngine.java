@@ -95,6 +95,18 @@ enum BrokenEngine {
             "putBehind(instanceNo, now);",
             ""),
 
+    NEWEST_EVENT_PRUNED(
+            "the policy latest prunes an event that nothing supersedes",
+            "dev.fanout.testkit.memory.PolicyPruning",
+            "inPrefix = rule.latest().isEmpty();",
+            "inPrefix = true;"),
+
+    TOMBSTONE_FILTERED(
+            "a filter keeps an erasure's tombstone from a child that holds the entity",
+            "dev.fanout.internal.delivery.ChildFilterRunner",
+            "tombstoneRouter.bypassesFilter(record, filter)",
+            "false"),
+
     REBUILD_AHEAD_OF_CURSOR(
             "a rebuild replays events that the cursor has yet to deliver",
             "dev.fanout.internal.rebuild.ResumableHistoryLogAdapter",

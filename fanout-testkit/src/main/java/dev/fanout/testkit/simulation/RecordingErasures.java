@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.simulation;
+
+import dev.fanout.Appended;
+import dev.fanout.EntityRef;
+import dev.fanout.spi.Appends.EntityAppend;
+import dev.fanout.spi.Appends.NewEvent;
+import dev.fanout.spi.Erasures;
+import dev.fanout.spi.Store;
+import dev.fanout.testkit.memory.MemoryTransaction;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.UUID;
+
+/** Reports each committed erasure to the model, even if its response is then lost. */
+record RecordingErasures(Store<MemoryTransaction> store, SimulationContext context) implements Erasures {
+
+    @Override
+    public Batch erase(List<EntityRef> entities) {
+        EntityRef entity = entities.get(0);
+        long before = store.history().readEntity(entity, 0, 1, 1).latestVersion();
+        requireUnlocked(entity);
+        Batch batch = store.erasures().erase(List.of(entity));
+        if (!context.model().erasures.covers(entity, before)) {
+            Appended.Id tombstone = new Appended.Id(
+                    store.log().event(entity, before + 1).orElseThrow().id(), before + 1);
+            String stream = entity.type().equals("order") ? Child.ORDERS : Child.ASSETS;
+            context.model().erasures.erased(entity, tombstone.version(), context.now());
+            context.model().committed(List.of(new Appended(entity, List.of(tombstone), Set.of(stream), false)));
+        }
+        return batch;
+    }
+
+    /** Throws instead of waiting for the entity's lock, which would block the only thread forever. */
+    private void requireUnlocked(EntityRef entity) {
+        NewEvent probe = new NewEvent(new UUID(0, 0), "probe", "0", Map.of(), false, List.of());
+        OptionalLong any = OptionalLong.empty();
+        try (MemoryTransaction tx = context.database().beginWithoutWaiting()) {
+            store.appends()
+                    .append(
+                            tx,
+                            List.of(new EntityAppend(
+                                    entity, any, any, Optional.empty(), List.of(probe), Optional.empty())));
+        }
+    }
+
+    @Override
+    public long clearCauses(Duration grace, int limit) {
+        return store.erasures().clearCauses(grace, limit);
+    }
+
+    @Override
+    public void removeEmptyGroups(String tenant) {
+        store.erasures().removeEmptyGroups(tenant);
+    }
+
+    @Override
+    public long count(String tenant) {
+        return store.erasures().count(tenant);
+    }
+
+    /** Omits the entities that other workloads own. */
+    @Override
+    public List<EntityRef> entities(String tenant, Optional<EntityRef> after, int limit) {
+        return store.erasures().entities(tenant, after, Integer.MAX_VALUE).stream()
+                .filter(entity ->
+                        entity.id().matches("e\\d+") && Set.of("asset", "order").contains(entity.type()))
+                .limit(limit)
+                .toList();
+    }
+}
