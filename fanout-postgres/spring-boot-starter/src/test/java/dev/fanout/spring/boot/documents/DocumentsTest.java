@@ -77,10 +77,9 @@ class DocumentsTest {
 
     @BeforeEach
     void connect(TestDatabase database) {
-        dataSource = database.dataSource();
+        database.reset();
+        dataSource = database.pool(8);
         jdbc = new JdbcTemplate(dataSource);
-        jdbc.execute(
-                "drop schema if exists fanout cascade; drop table if exists brand, product, book, book_tags cascade");
     }
 
     @Test

@@ -123,7 +123,7 @@ class AnnotatedProjectionTest {
 
     @Test
     void eachEventReachesTheMostSpecificMethodAndOtherTypesAreFiltered() {
-        runner(database.dataSource(), Routes.class).run(context -> {
+        runner(database.pool(6), Routes.class).run(context -> {
             append(
                     context,
                     Append.to("order", "1")
@@ -239,7 +239,7 @@ class AnnotatedProjectionTest {
     @Test
     void aTransactionalHandlerWritesOnceAndIsRebuiltThroughItsResetMethod() {
         database.execute("create table line (sku text)");
-        runner(database.dataSource(), Table.class, Routes.class).run(context -> {
+        runner(database.pool(6), Table.class, Routes.class).run(context -> {
             deliver(context, "anything", new Line("a"));
             assertThat(database.column("select sku from line")).containsExactly("a");
 
@@ -271,7 +271,7 @@ class AnnotatedProjectionTest {
     @Test
     void aJdbcTemplateInATransactionalHandlerWritesOnceAfterTwoFailures() {
         database.execute("create table line_view (sku text)");
-        runner(database.dataSource(), JdbcView.class, Transactions.class)
+        runner(database.pool(6), JdbcView.class, Transactions.class)
                 .withConfiguration(AutoConfigurations.of(FanoutTransactionAutoConfiguration.class))
                 .run(context -> {
                     deliver(context, "anything", new Line("a"));
@@ -357,13 +357,7 @@ class AnnotatedProjectionTest {
 
     @Test
     void handlersAreCalledThroughTheirProxiesEvenWithLazyInitialization() {
-        runner(
-                        database.dataSource(),
-                        Transactions.class,
-                        Subclassed.class,
-                        JdkProxied.class,
-                        Direct.class,
-                        Scoped.class)
+        runner(database.pool(6), Transactions.class, Subclassed.class, JdkProxied.class, Direct.class, Scoped.class)
                 .withInitializer(context ->
                         context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))
                 .run(context -> {

@@ -45,9 +45,8 @@ class AuditDefinitionsTest {
     @BeforeEach
     void createTables(TestDatabase fresh) {
         database = fresh;
+        database.reset();
         database.execute("""
-                drop schema if exists fanout cascade;
-                drop table if exists item, item_view, legacy;
                 create table item (id int primary key, document jsonb);
                 create table item_view (like item including all);
                 create table legacy (like item including all);

@@ -99,7 +99,7 @@ class ImplementedProjectionTest {
 
     @Test
     void batchAndResetMethodsOfABeanKeepWorking() {
-        runner(database.dataSource(), Beans.class).run(context -> {
+        runner(database.pool(6), Beans.class).run(context -> {
             assertThat(deliver(context, "order.placed", 1).values()).hasSize(4).containsOnly(Applied.APPLIED);
             for (String child : List.of("batches", "joined", "totals")) {
                 assertThat(rebuild(context, child).state()).isEqualTo(Rebuild.State.DONE);
@@ -132,7 +132,7 @@ class ImplementedProjectionTest {
 
     @Test
     void theEngineAsksABeanForItsStoreIdBeforeItDelivers() {
-        runner(database.dataSource(), Identified.class).run(context -> {
+        runner(database.pool(6), Identified.class).run(context -> {
             assertThat(deliver(context, "order.placed", 1).values()).containsOnly(Applied.APPLIED);
             assertThat(context.getBean(Identified.class).asked).isTrue();
         });
@@ -172,7 +172,7 @@ class ImplementedProjectionTest {
 
     @Test
     void generationsOfAnAnnotatedBeanAreComparedAndActivated() {
-        runner(database.dataSource(), Indexes.class).run(context -> {
+        runner(database.pool(6), Indexes.class).run(context -> {
             Indexes indexes = context.getBean(Indexes.class);
             deliver(context, "order.placed", 1);
 

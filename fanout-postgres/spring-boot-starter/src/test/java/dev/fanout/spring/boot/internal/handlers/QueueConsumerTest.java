@@ -78,7 +78,7 @@ class QueueConsumerTest {
 
     @Test
     void consumersGetTheirOwnInstancesAndSurviveARestart() {
-        runner(database.dataSource(), Emails.class, Audit.class).run(context -> {
+        runner(database.pool(6), Emails.class, Audit.class).run(context -> {
             Emails emails = context.getBean(Emails.class);
             append(context, Append.to("order", "1").event("order.noted", 1).event("order.placed", "ann"));
             append(context, Append.to(new EntityRef("acme", "order", "1")).event("order.noted", 1));
@@ -116,7 +116,7 @@ class QueueConsumerTest {
 
     @Test
     void aConsumerOfAllInstancesReportsTheTypesThatItSkips() {
-        runner(database.dataSource(), Reviews.class).run(context -> {
+        runner(database.pool(6), Reviews.class).run(context -> {
             Queue queue = engine(context).queue("reviews");
             assertThat(queue.instances(10)).isEmpty();
             queue.register(List.of(InstanceSpec.of("ann"), InstanceSpec.of("bob")));
@@ -134,7 +134,7 @@ class QueueConsumerTest {
 
     @Test
     void anAppendOnlyProcessConsumesNothing() {
-        runner(database.dataSource(), Reviews.class)
+        runner(database.pool(6), Reviews.class)
                 .withPropertyValues("fanout.append-only=true")
                 .run(context -> {
                     Queue queue = engine(context).queue("reviews");

@@ -44,7 +44,7 @@ class RenamedHandlersTest {
 
     private static List<Children.Child> children(TestDatabase database, String... properties) {
         List<Children.Child> children = new ArrayList<>();
-        runner(database.dataSource(), View.class, Emails.class)
+        runner(database.pool(6), View.class, Emails.class)
                 .withPropertyValues(properties)
                 .run(context -> children.addAll(engine(context).children().list()));
         return children;

@@ -47,7 +47,7 @@ class UpcasterBeansTest {
 
     @Test
     void a_typed_handler_receives_old_events_through_upcaster_beans(TestDatabase database) {
-        runner(database.dataSource(), View.class, UpcasterBeans.class).run(context -> {
+        runner(database.pool(6), View.class, UpcasterBeans.class).run(context -> {
             assertThat(deliver(context, "order.created", Map.of("total", 5))).containsEntry("view", Applied.APPLIED);
             assertThat(deliver(context, "order.placed", new Placed(6, "USD"))).containsEntry("view", Applied.APPLIED);
 
