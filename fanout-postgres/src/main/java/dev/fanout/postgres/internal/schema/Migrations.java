@@ -185,6 +185,7 @@ final class Migrations {
             migrateWithFlyway();
         }
         applyWhenUnblocked(serverInfo, wanted);
+        LOG.info("Finished migrating schema {}, now at version v{}", schema(), wanted.size());
     }
 
     private boolean isInUse() {
@@ -239,6 +240,11 @@ final class Migrations {
     private void migrateWithFlyway() {
         try {
             if (FlywayMigrator.hasPlugins()) {
+                LOG.info(
+                        "Migrating schema {} in two steps: Flyway up to v{}, then fanout up to v{}",
+                        schema(),
+                        ALWAYS_REQUIRED,
+                        KnownMigrations.latest());
                 new FlywayMigrator(storeContext).migrate();
                 return;
             }

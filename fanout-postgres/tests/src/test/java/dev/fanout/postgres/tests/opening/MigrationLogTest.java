@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.tests.opening;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.postgres.PostgresStore;
+import dev.fanout.postgres.tests.kit.Engines;
+import dev.fanout.postgres.tests.kit.Warnings;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import org.junit.jupiter.api.Test;
+
+@FanoutTest
+class MigrationLogTest {
+
+    @Test
+    void the_first_start_ends_by_logging_the_installed_version(TestDatabase database) {
+        try (Warnings log = new Warnings()) {
+            Engines.on(PostgresStore.builder(database.pool(4)).schema("fresh").build(), 1)
+                    .build()
+                    .close();
+
+            assertThat(log.ofAnyLevel().lines().filter(line -> line.contains("now at version")))
+                    .last()
+                    .asString()
+                    .endsWith(" v" + database.number("select count(*) from fresh.flyway_schema_history"));
+        }
+    }
+}
