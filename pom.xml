@@ -81,6 +81,9 @@
     <argLine>${jvm.memory} -XX:TieredStopAtLevel=1</argLine>
     <!-- The profile long runs the tests with this tag. -->
     <excludedGroups>long</excludedGroups>
+    <!-- Many tests inject faults. Their logs, and the result of each class, go to target/surefire-reports. -->
+    <fanout.test.quiet>true</fanout.test.quiet>
+    <fanout.test.totals-only>${fanout.test.quiet}</fanout.test.totals-only>
     <!-- The profiles bind these steps to a phase. Maven does not download or load a plugin whose phase is none. -->
     <checks.phase>none</checks.phase>
     <docs.phase>none</docs.phase>
@@ -448,6 +451,22 @@
           <version>${plugin.surefire.version}</version>
           <configuration>
             <trimStackTrace>false</trimStackTrace>
+            <!-- FailureLogListener, which fanout-core compiles, prints the log of a failed test. -->
+            <additionalClasspathElements>
+              <element>${maven.multiModuleProjectDirectory}/fanout-core/target/test-log</element>
+            </additionalClasspathElements>
+            <systemPropertyVariables>
+              <fanout.test.quiet>${fanout.test.quiet}</fanout.test.quiet>
+            </systemPropertyVariables>
+            <redirectTestOutputToFile>${fanout.test.quiet}</redirectTestOutputToFile>
+            <!-- Omits the two lines per class. printSummary=false would also omit the totals. -->
+            <statelessTestsetInfoReporter>
+              <disable>${fanout.test.totals-only}</disable>
+            </statelessTestsetInfoReporter>
+            <environmentVariables>
+              <!-- The tests start thousands of PostgreSQL backends. A heap of huge pages saves 40 % of the page faults. -->
+              <GLIBC_TUNABLES>glibc.malloc.hugetlb=1:glibc.malloc.top_pad=8388608</GLIBC_TUNABLES>
+            </environmentVariables>
           </configuration>
         </plugin>
         <!-- To fix a format violation, run mvn spotless:apply. -->
@@ -567,6 +586,7 @@
         <module>fanout-postgres/spring-boot-starter/host-tests</module>
       </modules>
       <properties>
+        <fanout.test.totals-only>false</fanout.test.totals-only>
         <groups>long</groups>
         <excludedGroups/>
       </properties>
@@ -820,7 +840,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- a test that is asked for by its name runs, however long it is -->
+    <!-- A test that is selected by name runs even if it is tagged long, and prints its output. -->
     <profile>
       <id>named-tests</id>
       <activation>
@@ -830,6 +850,7 @@
       </activation>
       <properties>
         <excludedGroups/>
+        <fanout.test.quiet>false</fanout.test.quiet>
       </properties>
     </profile>
     <profile>
