@@ -13,12 +13,21 @@
 
   <artifactId>fanout-example-jdk-search</artifactId>
   <name>fanout-example-jdk-search</name>
-  <description>Not published: a Lucene index that follows three tables.</description>
+  <description>Not published: the README's demo.</description>
+
+  <properties>
+    <!-- -Dkeep leaves the demo running -->
+    <keep>false</keep>
+  </properties>
 
   <dependencies>
     <dependency>
       <groupId>dev.fanout</groupId>
       <artifactId>fanout-documents</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.fanout</groupId>
+      <artifactId>fanout-console</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.fanout</groupId>
@@ -71,6 +80,7 @@
                 <!-- short and on two cores: the second compiler would take more time than it saves -->
                 <argument>-XX:TieredStopAtLevel=1</argument>
                 <argument>-XX:+UseSerialGC</argument>
+                <argument>-Dkeep=${keep}</argument>
                 <argument>-classpath</argument>
                 <classpath/>
                 <argument>dev.fanout.examples.jdksearch.Main</argument>

@@ -8,24 +8,20 @@ import java.lang.module.ModuleReader;
 import java.lang.module.ModuleReference;
 import java.util.function.Predicate;
 
-/** The application's tables: the modules, packages and top-level classes of the running JDK. They do not use fanout. */
+/** The application's tables: the packages and top-level classes of the running JDK. They do not use fanout. */
 final class JdkTables {
 
     private static final String TABLES = """
-            create table module (id serial primary key, name text not null);
-            create table package (id serial primary key, module_id int not null references module on delete cascade,
-                                  name text not null);
+            create table package (id serial primary key, name text not null);
             create table class (id serial primary key, package_id int not null references package on delete cascade,
                                 name text not null);
-            create index on package (module_id);
             create index on class (package_id)
             """;
 
-    /** Takes a module's name, and its class names with spaces between them. */
+    /** Takes a module's class names with spaces between them. */
     private static final String INSERT_MODULE = """
-            with m as (insert into module (name) values (?) returning id),
-                 c as (select regexp_match(name, '(.*)[.](.*)') as part from unnest(string_to_array(?, ' ')) name),
-                 p as (insert into package (module_id, name) select distinct m.id, part[1] from m, c returning id, name)
+            with c as (select regexp_match(name, '(.*)[.](.*)') as part from unnest(string_to_array(?, ' ')) name),
+                 p as (insert into package (name) select distinct part[1] from c returning id, name)
             insert into class (package_id, name) select p.id, part[2] from c join p on p.name = part[1]
             """;
 
@@ -37,10 +33,10 @@ final class JdkTables {
         for (ModuleReference module : ModuleFinder.ofSystem().findAll()) {
             String name = module.descriptor().name();
             if (modules.test(name)) {
-                database.execute(INSERT_MODULE, name, classNames(module));
+                database.execute(INSERT_MODULE, classNames(module));
             }
         }
-        database.execute("analyze module, package, class");
+        database.execute("analyze package, class");
     }
 
     private static String classNames(ModuleReference module) throws IOException {

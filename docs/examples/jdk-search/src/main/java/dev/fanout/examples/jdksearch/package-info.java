@@ -1,4 +1,5 @@
-/** Keeps a Lucene index equal to a query over three tables, which hold the classes of the running JDK. */
+// SPDX-License-Identifier: Apache-2.0
+/** A demo of appends, documents, takeover and the audit, on the classes of the running JDK. */
 @NullMarked
 package dev.fanout.examples.jdksearch;
 

@@ -7,8 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -18,30 +19,21 @@ import org.junit.jupiter.api.Test;
 class JdkSearchTest {
 
     @Test
-    void searches_follow_renamed_parents_and_a_cascading_delete(TestDatabase database) throws IOException {
-        JdkTables.create(database, Set.of("java.sql", "java.logging")::contains);
-        String count = "select count(*) from class c join package p on p.id = c.package_id where p.name = ?";
-        long kept = database.number(count, "java.sql");
-        long deleted = database.number(count, "javax.sql");
-        assertThat(kept).isPositive();
-        assertThat(deleted).isPositive();
+    void the_demo_passes_its_checks_and_fits_on_a_screen(TestDatabase database) throws Exception {
+        JdkTables.create(database, Set.of("java.sql", "java.xml")::contains);
         ByteArrayOutputStream output = new ByteArrayOutputStream();
 
-        Main.run(database, new PrintStream(output, true, UTF_8));
+        new Demo(database, new PrintStream(output, true, UTF_8))
+                .run(fanout -> assertThat(fanout.audits().findings(ClassSearch.NAME, 1))
+                        .isEmpty());
 
-        String[] steps = output.toString(UTF_8).replaceAll(" +", " ").split("\\R\\R", -1);
-        assertThat(steps).hasSize(4);
-        assertThat(steps[0])
-                .contains(
-                        "module:java.sql " + (kept + deleted) + " found",
-                        "module:java.database 0 found",
-                        "1 found: java.sql/java.sql.ResultSet");
-        assertThat(steps[1])
-                .contains(
-                        "module:java.sql 0 found",
-                        "module:java.database " + (kept + deleted) + " found",
-                        "1 found: java.database/java.sql.ResultSet");
-        assertThat(steps[2]).contains("1 found: java.database/jdbc.ResultSet");
-        assertThat(steps[3]).contains("module:java.database " + kept + " found");
+        String printed = output.toString(UTF_8);
+        assertThat(printed.lines()).hasSizeLessThanOrEqualTo(32);
+        assertThat(printed).containsSubsequence("1 saved, 1 counted", "0 saved, 0 counted", "1000 saved, 1000 counted");
+        assertThat(withoutNumbers(Files.readString(Path.of("README.md")))).contains(withoutNumbers(printed));
+    }
+
+    private static String withoutNumbers(String text) {
+        return text.replaceAll("\\d+", "N");
     }
 }
