@@ -289,3 +289,22 @@ begin
     end;
 end
 $function$;
+
+-- function wal_timeline (V10)
+-- The current WAL timeline; null on a standby.
+CREATE OR REPLACE FUNCTION fanout.wal_timeline()
+ RETURNS integer
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+begin
+    if pg_is_in_recovery() then
+        return null;
+    end if;
+    return ('x' || substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8))::bit(32)::integer;
+exception
+    when insufficient_resources or operator_intervention or system_error then raise;
+    when others then return 0;
+end
+$function$;
