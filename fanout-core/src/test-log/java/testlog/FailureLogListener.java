@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.testlog;
+package testlog;
 
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -14,7 +14,7 @@ import org.junit.platform.launcher.TestIdentifier;
 
 /**
  * Prints the log and the stack trace of a failed test, while Surefire sends all other output to files. The parent pom
- * adds this listener to the tests of every module.
+ * adds this listener to the tests of every module. It is outside {@code dev.fanout}, which the architecture tests scan.
  */
 public final class FailureLogListener implements TestExecutionListener {
 
