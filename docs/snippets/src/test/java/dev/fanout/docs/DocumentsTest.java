@@ -34,6 +34,15 @@ class DocumentsTest {
         }
     }
 
+    @Test
+    void the_index_lists_every_page() throws IOException {
+        Path docs = ROOT.resolve("docs");
+        String index = Files.readString(docs.resolve("README.md"));
+        assertThat(SnippetsTest.documents())
+                .filteredOn(page -> !page.endsWith("README.md"))
+                .allMatch(page -> index.contains("](" + docs.relativize(page) + ")"));
+    }
+
     /** As they are named in links. */
     private static List<String> headings(Path document) throws IOException {
         return Files.readAllLines(document).stream()

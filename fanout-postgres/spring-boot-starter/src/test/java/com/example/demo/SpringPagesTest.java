@@ -76,6 +76,14 @@ class SpringPagesTest {
             collect(prefix, type, declared);
         }
 
+        // The page gives these defaults once. ConfigurationTest compares them with the engine's, and
+        // FanoutPropertiesTest compares the engine's with the properties'.
+        List<String> settings = optionsAsProperties("## Settings", "fanout.");
+        List<String> lagLimits = optionsAsProperties("## LagLimits", "fanout.lag.");
+        assertThat(declared.keySet()).containsAll(settings).containsAll(lagLimits);
+        settings.forEach(declared::remove);
+        lagLimits.forEach(declared::remove);
+
         Map<String, String> documented = page("docs/configuration.md").stream()
                 .filter(line -> line.startsWith("| `fanout."))
                 .map(line -> line.split(" ?\\| ?", -1))
@@ -84,6 +92,16 @@ class SpringPagesTest {
                         cells -> cells[2].matches("`[^`]*`") ? cells[2].replace("`", "") : IN_WORDS));
 
         assertThat(documented).isNotEmpty().containsExactlyInAnyOrderEntriesOf(declared);
+    }
+
+    private static List<String> optionsAsProperties(String heading, String prefix) throws IOException {
+        return page("docs/configuration.md").stream()
+                .dropWhile(line -> !line.equals(heading))
+                .skip(1)
+                .takeWhile(line -> !line.startsWith("## "))
+                .filter(line -> line.startsWith("| `"))
+                .map(line -> prefix + DataObjectPropertyName.toDashedForm(line.split("`", -1)[1]))
+                .toList();
     }
 
     private static void collect(String prefix, Class<?> record, Map<String, String> defaults) {

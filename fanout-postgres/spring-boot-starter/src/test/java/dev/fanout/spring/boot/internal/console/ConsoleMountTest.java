@@ -42,6 +42,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.annotation.Order;
 import org.springframework.security.config.Customizer;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.core.userdetails.User;
@@ -71,15 +72,24 @@ class ConsoleMountTest {
 
         // snippet: console-security
         @Bean
-        SecurityFilterChain security(HttpSecurity http) throws Exception {
-            return http.authorizeHttpRequests(requests -> requests.requestMatchers("/fanout/**")
-                            .hasRole("OPERATOR")
-                            .anyRequest()
-                            .authenticated())
+        @Order(1) // before the application's own chain
+        SecurityFilterChain consoleSecurity(HttpSecurity http) throws Exception {
+            return http.securityMatcher("/fanout/**")
+                    .authorizeHttpRequests(requests -> requests.anyRequest().hasRole("OPERATOR"))
                     .httpBasic(Customizer.withDefaults())
                     .build();
         }
         // end
+
+        /** Accepts none of the console's logins, like the chain of a single-page application. */
+        @Bean
+        SecurityFilterChain applicationSecurity(HttpSecurity http) throws Exception {
+            return http.authorizeHttpRequests(requests -> requests.requestMatchers("/error")
+                            .permitAll()
+                            .anyRequest()
+                            .authenticated())
+                    .build();
+        }
 
         @Bean
         InMemoryUserDetailsManager users() {
