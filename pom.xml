@@ -87,6 +87,7 @@
     <!-- The profiles bind these steps to a phase. Maven does not download or load a plugin whose phase is none. -->
     <checks.phase>none</checks.phase>
     <docs.phase>none</docs.phase>
+    <docs.excluded>*.internal:*.internal.*:*.autoconfigure:dev.fanout.spi</docs.excluded>
     <!-- false in the modules that have tests listed in .mvn/legacy-tests.properties -->
     <legacy-tests.skip>true</legacy-tests.skip>
 
@@ -542,7 +543,7 @@
             <!-- an offline build stays possible -->
             <detectLinks>false</detectLinks>
             <detectJavaApiLink>false</detectJavaApiLink>
-            <excludePackageNames>*.internal:*.internal.*:*.autoconfigure:dev.fanout.spi</excludePackageNames>
+            <excludePackageNames>${docs.excluded}</excludePackageNames>
           </configuration>
           <executions>
             <execution>

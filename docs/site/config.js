@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+import fs from 'node:fs';
+import { slug } from 'github-slugger';
+import { defineConfig } from 'vitepress';
+
+// Each section of the manual's index is a group of the sidebar.
+const sidebar = fs
+  .readFileSync('pages/index.md', 'utf8')
+  .split(/^## /m)
+  .slice(1)
+  .map((section, position) => ({
+    text: section.split('\n')[0],
+    collapsed: position > 0,
+    items: [...section.matchAll(/^- \[(.+?)\]\(\.(.+?)(?:index)?\.md\)/gm)].map(([, text, link]) => ({ text, link })),
+  }));
+
+function diagrams(markdown) {
+  const fence = markdown.renderer.rules.fence;
+  markdown.renderer.rules.fence = (tokens, index, ...rest) =>
+    tokens[index].info === 'mermaid'
+      ? `<Diagram source="${encodeURIComponent(tokens[index].content)}" />`
+      : fence(tokens, index, ...rest);
+}
+
+export default defineConfig({
+  title: 'fanout',
+  description: 'A transactional outbox for PostgreSQL, as a Java library',
+  srcDir: 'pages',
+  outDir: 'html',
+  head: [['link', { rel: 'icon', href: 'data:,' }]],
+  markdown: {
+    // Anchors and braces mean the same as in a git browser.
+    anchor: { slugify: (heading) => slug(heading) },
+    attrs: { disable: true },
+    config: diagrams,
+  },
+  themeConfig: {
+    sidebar,
+    nav: [
+      { text: 'Getting started', link: '/getting-started' },
+      { text: 'Problems', link: '/problems' },
+      { text: 'Javadoc', link: '/api/index.html', target: '_self' },
+    ],
+    search: {
+      provider: 'local',
+      options: {
+        detailedView: true,
+        miniSearch: {
+          // Keeps a name such as store_down in one piece.
+          options: { tokenize: (text) => text.match(/[\p{L}\p{N}_]+/gu) ?? [] },
+        },
+      },
+    },
+  },
+  // Mermaid ships a finished bundle. Bundling its sources again would take most of the build's time.
+  buildEnd: ({ outDir }) => fs.copyFileSync('node_modules/mermaid/dist/mermaid.min.js', `${outDir}/mermaid.min.js`),
+  // The search index is one large chunk, which loads on the first search.
+  vite: { build: { chunkSizeWarningLimit: 1000 } },
+});

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+import DefaultTheme from 'vitepress/theme';
+import Diagram from './Diagram.vue';
+import './style.css';
+
+export default {
+  extends: DefaultTheme,
+  enhanceApp: ({ app }) => {
+    app.component('Diagram', Diagram);
+  },
+};
