@@ -304,7 +304,7 @@ final class AttachmentModel {
         for (EntityModel entityModel : entities.values()) {
             if (!entityModel.parked.isEmpty()
                     && (entity.isEmpty() || entity.equals(Optional.ofNullable(entityModel.entity)))) {
-                entityModel.discardUpTo = entityModel.parked.lastKey();
+                entityModel.discardUpTo = Math.max(entityModel.discardUpTo, entityModel.parked.lastKey());
             }
         }
     }

@@ -8,6 +8,7 @@ import dev.fanout.FanoutBuilder;
 import dev.fanout.Queue;
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
+import dev.fanout.spi.Store;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,6 +58,11 @@ interface FeatureWorkload {
 
     /** Observes a queue item that a consumer has received. */
     default void itemReceived(Node node, Queue.Item item) {}
+
+    /** Decorates a new node's store, below the fault injection. */
+    default Store<MemoryTransaction> observe(Store<MemoryTransaction> store) {
+        return store;
+    }
 
     /** Changes a new node's settings. */
     default Settings settings(Settings settings) {

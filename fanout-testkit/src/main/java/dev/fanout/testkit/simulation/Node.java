@@ -39,7 +39,11 @@ final class Node {
         this.children = children;
         this.process = context.newProcess(name);
         this.raw = context.database().connect(process);
-        this.recordingStore = new RecordingStore(storeDecorator.apply(raw), context.model(), context::now);
+        Store<MemoryTransaction> observed = storeDecorator.apply(raw);
+        for (FeatureWorkload workload : context.workloads()) {
+            observed = workload.observe(observed);
+        }
+        this.recordingStore = new RecordingStore(observed, context.model(), context::now);
         this.connection = new Connection(context, process);
         this.wakes = new UnreliableWakes(context, process, raw);
         this.engineStore = new UnreliableStore(recordingStore, connection, wakes, context.queueChecker());

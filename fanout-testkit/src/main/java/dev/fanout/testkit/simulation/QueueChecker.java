@@ -15,6 +15,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * Checks claimed queue items: their instance, their claimant, their delivery order, and that no acknowledged item is
@@ -59,6 +60,18 @@ final class QueueChecker {
     long completedCount(long no) {
         InstanceQueue queue = queues.get(no);
         return queue == null ? 0 : queue.completed().size();
+    }
+
+    boolean isCompleted(Claim claim) {
+        InstanceQueue queue = queues.get(claim.line());
+        return queue == null || queue.completed().contains(ItemVersion.of(claim));
+    }
+
+    /** Returns the registered instances, by number. */
+    Map<Long, InstanceSpec> instances() {
+        Map<Long, InstanceSpec> instances = new TreeMap<>();
+        queues.forEach((no, queue) -> instances.put(no, queue.spec()));
+        return instances;
     }
 
     /** Checks newly claimed items, after expired claims have been released. */

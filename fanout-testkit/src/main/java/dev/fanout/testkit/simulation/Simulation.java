@@ -113,6 +113,7 @@ public final class Simulation {
         context.workloads().forEach(FeatureWorkload::check);
         queueWorkload.finish();
         cluster.close();
+        QuietPhase.runIfSelected(options.seed(), context);
         context.throwIfViolated();
         return new Report(
                 options,

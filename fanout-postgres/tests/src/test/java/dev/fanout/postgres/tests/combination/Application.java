@@ -40,6 +40,7 @@ final class Application implements AutoCloseable {
     static final String QUEUE = "jobs";
     static final String TOTALS = "totals";
     static final String AUDITED = "latest";
+    static final String RETRIED = "orders";
 
     /** A stream without children. Its events show when pruning has run. */
     static final String MARKERS = "markers";
@@ -48,6 +49,7 @@ final class Application implements AutoCloseable {
     private static final Settings SETTINGS = Engines.BRISK
             .pollInterval(Duration.ofMillis(500))
             .leaseLength(Duration.ofSeconds(6))
+            .undecidedFor(Duration.ofMillis(300))
             .checkpointInterval(Duration.ofMillis(20));
 
     private static final Audit AUDIT =
@@ -85,6 +87,7 @@ final class Application implements AutoCloseable {
         this.byTenant = byTenant;
         stores.put("all-0", DerivedStore.of(entity -> true));
         stores.put("orders", DerivedStore.selfGated(ofType("order")));
+        stores.get(RETRIED).retriedOnSchedule = true;
         stores.put("eu", new DerivedStore(entity -> Primary.region(entity).equals("eu"), entity -> true, false));
         stores.put("latest", DerivedStore.selfGated(entity -> true));
         stores.put("audit-trail", DerivedStore.of(ofType("customer")));
@@ -134,7 +137,10 @@ final class Application implements AutoCloseable {
         builder.child(name, c -> c.of(STREAM).renamedFrom(formerName).projection(stores.get(name)))
                 .child(
                         "orders",
-                        c -> c.of(STREAM).filter(Filter.type("order.*")).selfGated(stores.get("orders")))
+                        c -> c.of(STREAM)
+                                .filter(Filter.type("order.*"))
+                                .selfGated(stores.get("orders"))
+                                .retrySchedule(Duration.ofSeconds(1)))
                 .child("eu", c -> c.of(STREAM).filter(inEurope).projection(new AsyncDelivery(stores.get("eu"))))
                 .child(
                         "latest",

@@ -32,6 +32,9 @@ final class DerivedStore implements Projection, Generations<Projection> {
     /** The store may lack entities whose last write is not after this one, because it was attached later. */
     long completeAfter;
 
+    /** Whether poison is an ordinary failure, which a retry schedule must recover without an operator. */
+    boolean retriedOnSchedule;
+
     private final Predicate<EntityRef> tolerates;
     private final boolean comparesVersions;
     private final Map<Integer, Map<EntityRef, Row>> generations = new ConcurrentHashMap<>();
@@ -72,7 +75,7 @@ final class DerivedStore implements Projection, Generations<Projection> {
             return Outcome.skip("not subscribed");
         }
         if (!event.deleted() && poison.contains(event.entity())) {
-            return Outcome.park("poison");
+            return retriedOnSchedule ? Outcome.failed(new IllegalStateException("poison")) : Outcome.park("poison");
         }
         Row row = new Row(event.gateVersion(), event.deleted() ? null : amountOf(event));
         rows(generation)

@@ -280,7 +280,9 @@ final class Scenario implements AutoCloseable {
         });
         for (Children.Child child : fanout().children().list()) {
             try {
-                fanout().children().requeue(child.name());
+                if (!child.name().startsWith(Application.RETRIED)) {
+                    fanout().children().requeue(child.name());
+                }
             } catch (UnknownChildException switched) {
                 trace.add(child.name() + " ended before its requeue");
             }

@@ -89,6 +89,16 @@ enum BrokenEngine {
             "to() - since - counts.sum()",
             "0"),
 
+    REJECTION_RETRIED(
+            "a schedule retries an event that the projection rejected on its redelivery",
+            "dev.fanout.internal.cursor.ParkedRedelivery",
+            "!FailureVerdict.isPermanent(cause)",
+            "true"),
+    ITEM_FAILURE_HIDDEN(
+            "a consumer does not store a failure that it does not count",
+            "dev.fanout.internal.consumer.ConsumerWorker",
+            "cause.isEmpty() ? null : cause",
+            "null"),
     RETRIED_ITEM_OVERTAKEN(
             "a queue delivers an entity's later event while an earlier one is in retry backoff",
             "dev.fanout.testkit.memory.ClaimTable",

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.simulation;
+
+import dev.fanout.EntityRef;
+import dev.fanout.ParkedEntity;
+import dev.fanout.spi.Claims;
+import dev.fanout.spi.Claims.Claim;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Parked;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.ScheduledRetries;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Checks that each poll of a retry schedule requeues exactly what is due. It counts the retries itself, and tells a
+ * retryable failure by the cause that the simulated application gave. Requeues commit durably, so a crash undoes no count.
+ */
+final class RetryModel {
+    static final List<Duration> SCHEDULE = List.of(Duration.ofSeconds(2), Duration.ofSeconds(4));
+
+    private static final int ALL = 10_000;
+    private static final Set<String> REJECTIONS = Set.of("poison", "simulated rejection");
+
+    private final SimulationContext context;
+    private final Map<List<?>, Integer> retries = new HashMap<>();
+    private final Set<Claim> everDead = new HashSet<>();
+
+    /**
+     * A parked entity without a pending request, or a dead item.
+     *
+     * @param exact false if the store may have restarted the schedule between two polls
+     */
+    record Failure(List<?> key, String cause, Instant at, boolean exact) {
+        /** Other causes are the engine's own, such as that of an erased event. */
+        boolean isRetryable() {
+            return cause.contains("java.lang.Illegal")
+                    || cause.equals("simulated failure")
+                    || cause.equals("its lease was over");
+        }
+    }
+
+    RetryModel(SimulationContext context) {
+        this.context = context;
+    }
+
+    /** Returns whether an item has been dead and is not yet acknowledged. */
+    boolean hasUnresolvedItems() {
+        return everDead.stream().anyMatch(item -> !context.queueChecker().isCompleted(item));
+    }
+
+    List<Failure> parked(Store<?> store, Attachment child) {
+        List<ParkedEntity> parked = store.parked().list(child, ALL);
+        if (parked.isEmpty()) {
+            return List.of();
+        }
+        Set<EntityRef> requested = IntStream.range(0, context.model().logModel.partitionsOf(child.stream()))
+                .boxed()
+                .flatMap(partition -> store.parked().requests(child, partition, ALL).stream())
+                .map(Parked.Request::entity)
+                .collect(Collectors.toSet());
+        boolean exact = !Child.named(child.declared()).latestOnly();
+        return parked.stream()
+                .filter(entity -> !requested.contains(entity.entity()))
+                .map(entity -> new Failure(
+                        List.of(child.no(), entity.entity(), entity.version(), entity.parkedAt()),
+                        entity.cause(),
+                        entity.lastTriedAt(),
+                        exact))
+                .toList();
+    }
+
+    List<Failure> dead(Store<?> store) {
+        List<Claims.Dead> dead =
+                store.claims().dead(context.queueChecker().instances().keySet(), ALL);
+        dead.forEach(item -> everDead.add(item.claim()));
+        return dead.stream()
+                .map(item ->
+                        new Failure(List.of(item.claim().line(), item.claim().no()), item.cause(), item.diedAt(), true))
+                .toList();
+    }
+
+    List<Failure> parkedForInstances(Store<?> store) {
+        return context.queueChecker().instances().values().stream()
+                .flatMap(instance ->
+                        store
+                                .queues()
+                                .blocks()
+                                .parked(Child.QUEUE.name(), instance.tenant(), instance.id(), ALL)
+                                .stream()
+                                .map(entity -> new Failure(
+                                        List.of(instance.id(), entity.entity()),
+                                        entity.cause(),
+                                        entity.lastTriedAt(),
+                                        false)))
+                .toList();
+    }
+
+    ScheduledRetries checking(ScheduledRetries target, Store<?> store) {
+        return new ScheduledRetries() {
+            @Override
+            public int retryParked(Attachment attachment, List<Duration> schedule, int limit) {
+                List<Failure> before = parked(store, attachment);
+                int requeued = target.retryParked(attachment, schedule, limit);
+                check(before, requeued == 0 ? before : parked(store, attachment));
+                return requeued;
+            }
+
+            @Override
+            public int retryDead(String queue, List<Duration> schedule, int limit) {
+                List<Failure> before = dead(store);
+                int requeued = target.retryDead(queue, schedule, limit);
+                check(before, requeued == 0 ? before : dead(store));
+                return requeued;
+            }
+
+            @Override
+            public List<InstanceEntity> takeDueInstanceEntities(String queue, List<Duration> schedule, int limit) {
+                List<Failure> before = parkedForInstances(store);
+                List<InstanceEntity> due = target.takeDueInstanceEntities(queue, schedule, limit);
+                check(before, due.isEmpty() ? before : parkedForInstances(store));
+                return due;
+            }
+        };
+    }
+
+    private void check(List<Failure> before, List<Failure> after) {
+        for (Failure failure : before) {
+            Duration waited = Duration.between(failure.at(), context.clock().instant());
+            Duration interval = SCHEDULE.get(Math.min(retries.getOrDefault(failure.key(), 0), SCHEDULE.size() - 1));
+            if (!after.contains(failure)) {
+                retries.merge(failure.key(), 1, Integer::sum);
+                if (REJECTIONS.contains(failure.cause())
+                        || waited.compareTo(failure.exact() ? interval : SCHEDULE.get(0)) < 0) {
+                    context.violated(Invariant.RETRIES, failure + " was retried after " + waited);
+                }
+            } else if (failure.isRetryable() && waited.compareTo(interval) >= 0) {
+                context.violated(Invariant.RETRIES, failure + " was not retried after " + waited);
+            }
+        }
+    }
+}
