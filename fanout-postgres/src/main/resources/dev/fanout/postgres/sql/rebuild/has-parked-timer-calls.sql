@@ -3,6 +3,6 @@
 -- Reads: attachment; parked_event by a range of the primary key · Locks: nothing · Index: attachment_child_key
 select a.no
   from ${schema}.attachment a
- where a.child = ? and exists (
+ where a.child = ? and a.detached_at is null and exists (
 ${include:parked-timer-calls}
        offset 0)

@@ -41,7 +41,8 @@ final class PostgresHost implements Host<Connection> {
             delete from fanout.rate_limit; delete from fanout.rate_schedule;
             delete from fanout.event; delete from fanout.entity; delete from fanout.attachment; delete from fanout.stream;
             delete from fanout.node; delete from fanout.lease; delete from public.host; delete from fanout.incarnation where no > 0;
-            delete from fanout.timer; delete from fanout.problem;
+            delete from fanout.problem;
+            do $$ begin if pg_relation_size('fanout.timer') > 0 then truncate fanout.timer; end if; end $$;
             update fanout.incarnation set adopted_at = clock_timestamp(), written_by = default;
             select setval('fanout.outbox_lane_0', 1, false); select setval('fanout.outbox_lane_1', 1, false);
             insert into fanout.stream overriding system value table public.stream;
