@@ -122,6 +122,8 @@ public final class DelayRollout {
         Duration declared = declared(child);
         StoredDelay stored = source.storedDelay(name).orElse(null);
         proposed.remove(name);
+        // If the store fails below, the next survey MUST compare again, even if the previous delay is back.
+        compared.remove(name);
         if (stored != null) {
             Duration current = stored.delay();
             if (declared.equals(stored.replaced())) {

@@ -12,6 +12,7 @@ import dev.fanout.internal.topology.DeclaredFilter;
 import dev.fanout.internal.topology.RejectionGuard;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Leases.Node;
+import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.FilterHistories;
@@ -108,8 +109,8 @@ public final class FilterRollout {
     }
 
     /** Takes part again in the children whose preferred nodes are gone, and reviews the histories if the nodes have changed. */
-    public void onSurvey(Layout now, List<Node> nodes, boolean stopping) {
-        layout = now;
+    public void onSurvey(Survey survey, List<Node> nodes, boolean stopping) {
+        layout = survey.layout();
         alive = nodes;
         waitingSince.keySet().removeIf(awaited -> isLive(awaited.child(), awaited.filter()));
         if (leftTo.entrySet().removeIf(entry -> !isLive(entry.getKey(), entry.getValue()))) {
@@ -117,7 +118,7 @@ public final class FilterRollout {
         }
         Set<Set<String>> advertised = nodes.stream().map(Node::children).collect(Collectors.toSet());
         if (!stopping && !advertised.equals(reviewed)) {
-            read(children.all()).forEach(Rollout::review);
+            read(children.all()).forEach(rollout -> rollout.review(survey));
             reviewed = advertised;
         }
     }
@@ -265,13 +266,16 @@ public final class FilterRollout {
         }
 
         /** Marks the child if this node is to run it, and wants events that it has missed. */
-        void review() {
+        void review(Survey survey) {
             if (!isLive(child, own) || others.stream().anyMatch(one -> takesPrecedence(one) && isLive(child, one))) {
                 return;
             }
             Set<String> wanted = notes.stream().filter(this::isWanted).collect(Collectors.toSet());
             if (!wanted.isEmpty()) {
-                layout.attachment(child).ifPresent(attachment -> source.markIncomplete(attachment.no()));
+                survey.layout().attachments().stream()
+                        .filter(attachment -> attachment.declared().equals(child))
+                        .filter(attachment -> !attachment.isCopy() || hasHadOwner(attachment, survey))
+                        .forEach(attachment -> source.markIncomplete(attachment.no()));
                 update(Set.of(), wanted, own);
                 store.distances().resolve(PROBLEM, child);
                 LOG.warn(
@@ -285,6 +289,12 @@ public final class FilterRollout {
                                 + " events that only the new filter accepts",
                         "Finish the rollout, and rebuild the child if such events were appended meanwhile");
             }
+        }
+
+        /** A new generation may have missed the events too, and its switch would clear the child's mark. */
+        private static boolean hasHadOwner(Layout.Attachment generation, Survey survey) {
+            return survey.leases().stream()
+                    .anyMatch(held -> Resource.PartitionResource.isOf(generation.child(), held.resource()));
         }
 
         private boolean isWanted(String note) {

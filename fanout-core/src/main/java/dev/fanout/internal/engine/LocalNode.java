@@ -407,7 +407,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         if (nodeCapabilities.hasUnknownFilters()) { // the whole queue may be waiting for an instance to change
             refreshCapabilities();
         }
-        filterRollout.onSurvey(survey.layout(), alive, membership.isWithdrawn());
+        filterRollout.onSurvey(survey, alive, membership.isWithdrawn());
         if (delayRollout.onSurvey(survey.layout(), alive, membership.isWithdrawn())) {
             changed();
         }

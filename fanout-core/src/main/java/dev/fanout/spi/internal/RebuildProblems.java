@@ -52,7 +52,8 @@ public final class RebuildProblems {
             Rebuilding rebuild, boolean missed, boolean discarded, boolean parked, boolean timers) {
         String start = "not switching: " + Attachment.copyOf(rebuild.child(), rebuild.generation());
         if (missed) {
-            return Optional.of(start + " has lost events, because retention removed them or its store was emptied");
+            return Optional.of(start + " has lost events, because retention removed them or its store was emptied,"
+                    + " or another release's filter rejected them");
         }
         if (discarded) {
             return Optional.of(start + " has discarded events that the serving generation has applied");
