@@ -357,6 +357,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** Filters and delays that differ between releases. */
+    @Nested
+    class Rollouts extends RolloutContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** Erasure. */
     @Nested
     class Erasing extends ErasureContract<T> {

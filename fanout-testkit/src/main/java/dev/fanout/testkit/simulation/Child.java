@@ -50,8 +50,14 @@ record Child(
     /** Added by {@link Use#TOTALS} instead of being selected at random. */
     static final Child TOTALS = of("totals", ASSETS, Kind.TRANSACTIONAL).withFromBeginning();
 
+    /** Added by {@link Use#FILTER_ROLLOUTS}. Every release accepts the even events, and some accept more. */
+    static final Child REFILTERED = of("handlers", ASSETS, Kind.PLAIN).withEvenOnly();
+
+    /** Added by {@link Use#DELAY_ROLLOUTS}. No release declares a shorter delay than this one. */
+    static final Child REDELAYED = of("followups", ASSETS, Kind.PLAIN).withDelay(Duration.ofMillis(500));
+
     static Child named(String name) {
-        return Stream.concat(ALL.stream(), Stream.of(QUEUE, TOTALS))
+        return Stream.concat(ALL.stream(), Stream.of(REFILTERED, REDELAYED, QUEUE, TOTALS))
                 .filter(child -> child.name().equals(name))
                 .findFirst()
                 .orElseThrow();

@@ -35,7 +35,9 @@ final class DeliveryChecker {
             violations.violated(
                     Invariant.EPOCH, target + " received " + entry + ", which was published before it was attached");
         }
-        if (!target.child.accepts(entry.type()) && !target.mayFilterErased(entry)) {
+        if (!target.child.equals(Child.REFILTERED)
+                && !target.child.accepts(entry.type())
+                && !target.mayFilterErased(entry)) {
             violations.violated(Invariant.FILTER, target + " received " + entry + " of type " + entry.type());
         }
         // a record deleted from the log comes from the history, which has no publication time

@@ -40,7 +40,12 @@ final class FaultInjector {
         actions.put(Fault.STANDSTILLS, this::pauseChild);
         actions.put(Fault.DEPLOYMENTS, this::deploy);
         actions.put(Fault.HOLES, this::removeRecords);
-        this.enabled = actions.keySet().stream().filter(context.options()::has).toList();
+        this.enabled = new ArrayList<>(
+                actions.keySet().stream().filter(context.options()::has).toList());
+        if (context.options().hasRollouts()) {
+            // a rollout needs several deploys in one run
+            enabled.addAll(List.of(Fault.DEPLOYMENTS, Fault.DEPLOYMENTS));
+        }
     }
 
     void start() {

@@ -1,5 +1,152 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
-/** The workload of {@link Use#FILTER_ROLLOUTS}. */
-record FilterRolloutWorkload(SimulationContext context) implements FeatureWorkload {}
+import dev.fanout.ChildSpec;
+import dev.fanout.Filter;
+import dev.fanout.spi.Attachments;
+import dev.fanout.testkit.memory.MemoryTransaction;
+import dev.fanout.testkit.simulation.AttachmentModel.EntityModel;
+import dev.fanout.testkit.simulation.AttachmentModel.PartitionModel;
+import dev.fanout.testkit.simulation.PartitionLog.Entry;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives each new process one of three filters, so that every deploy and restart is a rollout or a rollback. Only one filter accepts
+ * the odd events. After the faults, a node that accepts every event joins the others. Then:
+ *
+ * <ul>
+ *   <li>The child must receive every later event, although the other nodes keep running.
+ *   <li>It must need a rebuild if it lacks an odd event that was published after a process had declared the wide filter.
+ * </ul>
+ */
+final class FilterRolloutWorkload implements FeatureWorkload {
+
+    private static final String CHILD = Child.REFILTERED.name();
+    private static final Filter WIDE = Filter.type(Child.EVEN, Child.ODD);
+
+    /** The wide filter covers the second one, but not the third. */
+    private static final List<Filter> RELEASES =
+            List.of(WIDE, Filter.type(Child.EVEN), Filter.type(Child.EVEN, "changed.other"));
+
+    private final SimulationContext context;
+    private @Nullable Cluster cluster;
+    private @Nullable Declared wide;
+    private @Nullable Declared last;
+    private int processes;
+    private boolean stopped;
+
+    /** The child's attachment and the ends of the logs when a process had stored its filter. */
+    private record Declared(int attachment, Map<PartitionLog, Long> heads) {
+
+        boolean precedes(Entry entry) {
+            return entry.position() >= heads.getOrDefault(entry.log(), 0L);
+        }
+    }
+
+    FilterRolloutWorkload(SimulationContext context) {
+        this.context = context;
+    }
+
+    @Override
+    public ChildSpec<MemoryTransaction> child(Node node, Child child, ChildSpec<MemoryTransaction> spec) {
+        if (!child.equals(Child.REFILTERED) || stopped) {
+            return spec;
+        }
+        // The first process reattaches children. If its filter were the wide one, declaring that again would start no
+        // history.
+        Filter filter = processes++ == 0
+                ? Filter.type(Child.EVEN)
+                : RELEASES.get(context.random().nextInt(RELEASES.size()));
+        if (filter.equals(WIDE)) {
+            node.onOpened(() -> wide = isInForce(wide) ? wide : declaredNow());
+        }
+        return spec.filter(filter);
+    }
+
+    private @Nullable Declared declaredNow() {
+        AttachmentModel attached = context.model().current(CHILD);
+        if (attached == null) {
+            return null;
+        }
+        Map<PartitionLog, Long> heads = new HashMap<>();
+        attached.partitions().values().forEach(partition -> heads.put(partition.log, partition.log.head()));
+        return new Declared(attached.attachment.no(), heads);
+    }
+
+    /** A rebuild keeps the declared filters, and a reattachment drops them. */
+    private boolean isInForce(@Nullable Declared declared) {
+        return declared != null
+                && context.model().attachmentsSince(CHILD, declared.attachment() + 1).stream()
+                        .allMatch(AttachmentModel::isBackfilled);
+    }
+
+    @Override
+    public void start(Cluster started) {
+        cluster = started;
+    }
+
+    @Override
+    public void stop() {
+        stopped = true;
+        Cluster nodes = Objects.requireNonNull(cluster);
+        nodes.start(nodes.allChildren());
+        last = declaredNow();
+    }
+
+    @Override
+    public Optional<String> unfinished() {
+        AttachmentModel attached = Objects.requireNonNull(context.model().current(CHILD));
+        // a node that stalls during a review can mark an attachment that a rebuild has replaced meanwhile
+        if (needsRebuild() || (attached.isBackfilled() && context.options().has(Fault.STALLS))) {
+            return Optional.empty();
+        }
+        return firstMissedSince(wide).map(entry -> attached + " lacks " + entry + ", but does not need a rebuild");
+    }
+
+    @Override
+    public void check() {
+        firstMissedSince(last)
+                .ifPresent(entry -> context.violated(
+                        Invariant.ROLLOUT, CHILD + " passed " + entry + ", which a running node accepts"));
+    }
+
+    private boolean needsRebuild() {
+        return Objects.requireNonNull(cluster).appendOnlyNode().store().attachments().all().stream()
+                .filter(stored -> stored.attachment().child().equals(CHILD))
+                .anyMatch(Attachments.Stored::needsRebuild);
+    }
+
+    private Optional<Entry> firstMissedSince(@Nullable Declared declared) {
+        if (declared == null || !isInForce(declared)) {
+            return Optional.empty();
+        }
+        AttachmentModel attached = Objects.requireNonNull(context.model().current(CHILD));
+        boolean hasFullHistory = attached.isBackfilled()
+                && !attached.isCancelled()
+                && !context.options().has(Use.HISTORY_POLICIES);
+        for (PartitionModel partition : attached.partitions().values()) {
+            for (long at = hasFullHistory ? 0 : partition.startPosition; at < partition.cursor.position(); at++) {
+                Entry entry = partition.log.get(at);
+                if (declared.precedes(entry) && isMissed(attached, entry)) {
+                    return Optional.of(entry);
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private boolean isMissed(AttachmentModel attached, Entry entry) {
+        EntityModel entity = attached.entityModel(entry.entityNo());
+        return entry.type().equals(Child.ODD)
+                && !entry.log().wasRemoved(entry.position())
+                && !entity.acknowledged.containsKey(entry.version())
+                && !attached.mayFilterErased(entry)
+                && !attached.isParked(entry)
+                && entry.version() > entity.discardUpTo;
+    }
+}

@@ -92,7 +92,7 @@ final class LeaseModel {
      * Returns whether a node was alive at a time. Ignores a heartbeat at that exact time, which may have followed the
      * read.
      */
-    private boolean isAlive(long node, long at) {
+    boolean isAlive(long node, long at) {
         long lease = leaseNanos.getOrDefault(node, 0L);
         return heartbeats.getOrDefault(node, List.of()).stream().anyMatch(beat -> beat < at && at - beat < lease);
     }

@@ -46,6 +46,7 @@ final class Model {
     final LeaseModel leaseModel;
     final LogModel logModel;
     final ErasureModel erasures = new ErasureModel();
+    final DelayChecker delays;
     private final ViolationReporter violations;
     private final DatabaseClock clock;
     private final Trace trace;
@@ -61,6 +62,7 @@ final class Model {
         this.trace = trace;
         this.logModel = new LogModel(violations);
         this.leaseModel = new LeaseModel(violations);
+        this.delays = new DelayChecker(violations, clock);
         this.pending = new PendingPublications(violations);
         this.effects = new TransactionalEffects(database, violations);
         this.deliveries = new DeliveryChecker(violations, leaseModel, clock);
@@ -144,7 +146,7 @@ final class Model {
             PartitionLog log = created.partition(partition).log;
             long startPosition = created.partition(partition).startPosition;
             long expected = created.isBackfilled() && serving != null
-                    ? expectedRebuildPosition(serving, log)
+                    ? expectedRebuildPosition(serving, log, attachment.delay())
                     : created.child.fromBeginning() && partition >= logModel.firstUnended(attachment.stream())
                             ? log.first()
                             : log.head();
@@ -166,9 +168,8 @@ final class Model {
      * Returns the child's position. A child that has not processed any record has not waited for records that are not
      * due.
      */
-    private long expectedRebuildPosition(AttachmentModel serving, PartitionLog log) {
+    private long expectedRebuildPosition(AttachmentModel serving, PartitionLog log, Duration delay) {
         PartitionModel partitionModel = serving.partition(log.partition());
-        Duration delay = serving.child.delay();
         long current = Math.max(partitionModel.cursor.position(), log.first());
         boolean moved = partitionModel.cursor.position() > partitionModel.startPosition;
         return moved || delay.isZero()
@@ -244,6 +245,7 @@ final class Model {
             return;
         }
         trace.add(entry.position());
+        delays.delivering(target, lease, entry, event.replayed());
         deliveries.delivering(target, lease, entry, event.replayed());
     }
 

@@ -90,7 +90,7 @@ final class Node {
             case QUEUE -> spec.queue().filter(QueueWorkload.FLAKY_FILTER);
         };
         spec = child.fromBeginning() ? spec.fromBeginning() : spec;
-        spec = child.evenOnly() ? spec.filter(Filter.type(Child.EVEN)) : spec;
+        spec = child.evenOnly() && !child.equals(Child.REFILTERED) ? spec.filter(Filter.type(Child.EVEN)) : spec;
         spec = child.latestOnly() ? spec.latestOnly() : spec;
         for (FeatureWorkload workload : context.workloads()) {
             spec = workload.child(this, child, spec);
@@ -131,6 +131,11 @@ final class Node {
     /** Returns the store that the engine uses, with fault injection. */
     Store<MemoryTransaction> engineStore() {
         return engineStore;
+    }
+
+    /** Sets what to run when the store has accepted this node's declaration. */
+    void onOpened(Runnable action) {
+        recordingStore.onOpened = action;
     }
 
     VirtualProcess process() {

@@ -129,6 +129,12 @@ public record Options(
         if (all.contains(Use.QUEUES)) {
             needed.add(Child.QUEUE.name());
         }
+        if (all.contains(Use.FILTER_ROLLOUTS)) {
+            needed.add(Child.REFILTERED.name());
+        }
+        if (all.contains(Use.DELAY_ROLLOUTS) && !has(Fault.RETENTION)) {
+            needed.add(Child.REDELAYED.name());
+        }
         if (all.contains(Use.TOTALS)) {
             needed.add(Child.TOTALS.name());
         }
@@ -178,7 +184,11 @@ public record Options(
     }
 
     boolean has(Fault fault) {
-        return faults.contains(fault);
+        return faults.contains(fault) || (fault == Fault.DEPLOYMENTS && hasRollouts());
+    }
+
+    boolean hasRollouts() {
+        return has(Use.FILTER_ROLLOUTS) || has(Use.DELAY_ROLLOUTS);
     }
 
     boolean has(Use use) {

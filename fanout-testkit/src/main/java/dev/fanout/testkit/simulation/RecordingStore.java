@@ -17,6 +17,7 @@ import dev.fanout.spi.Repartitioning;
 import dev.fanout.spi.Retention;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.DeclaredDelays;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.simulation.PartitionLog.Entry;
 import dev.fanout.testkit.spi.ForwardingStore;
@@ -44,7 +45,9 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
     private final Map<String, Ownership> ownerships = new HashMap<>();
     private final Map<MemoryTransaction, List<Entry>> staged = new HashMap<>();
     private Layout layout = new Layout(List.of(), List.of());
+    Runnable onOpened = () -> {};
     private long leasesReadAt;
+    private List<Leases.Node> surveyedNodes = List.of();
 
     /** The partition set that each child read when this node last took one of its leases. */
     private final Map<String, Layout.PartitionSet> reading = new HashMap<>();
@@ -100,6 +103,7 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
     public Layout open(Declaration declaration) {
         Layout opened = store.open(declaration);
         model.changed(store, opened);
+        onOpened.run();
         return opened;
     }
 
@@ -111,6 +115,22 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
     @Override
     public Appends<MemoryTransaction> appends() {
         return store.appends();
+    }
+
+    @Override
+    public <E> Optional<E> extension(Class<E> type) {
+        if (type == DeclaredDelays.class) {
+            return store.extension(DeclaredDelays.class)
+                    .map(delays -> type.cast(model.delays.checked(delays, this::liveNodes)));
+        }
+        return store.extension(type);
+    }
+
+    /** Returns the nodes that were alive at this node's last survey. */
+    private List<Leases.Node> liveNodes() {
+        return surveyedNodes.stream()
+                .filter(node -> model.leaseModel.isAlive(node.no(), leasesReadAt))
+                .toList();
     }
 
     @Override
@@ -406,6 +426,7 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
             leasesReadAt = now.getAsLong();
             Survey survey = leases.survey();
             layout = survey.layout();
+            surveyedNodes = survey.nodes();
             return survey;
         }
 
@@ -414,6 +435,7 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
             Optional<Lease> taken = leases.take(resource, seen, node);
             taken.ifPresent(lease -> {
                 model.leaseModel.taken(lease, leasesReadAt);
+                model.delays.taken(lease, store);
                 ownerships.put(resource, new Ownership(lease, attachmentOf(resource)));
                 layout.attachments().stream()
                         .filter(child -> resource.startsWith("child/" + child.child() + "/"))

@@ -29,7 +29,7 @@ import java.util.function.Predicate;
 import javax.sql.DataSource;
 
 /**
- * An application's nodes and derived stores. Each release renames a child. The second release also renames two payload
+ * An application's nodes and derived stores. Each release renames a child, and lengthens or shortens a delay. The second release also renames two payload
  * fields, of which a filter reads one.
  */
 final class Application implements AutoCloseable {
@@ -140,7 +140,8 @@ final class Application implements AutoCloseable {
                         c -> c.of(STREAM)
                                 .filter(Filter.type("order.*"))
                                 .selfGated(stores.get("orders"))
-                                .retrySchedule(Duration.ofSeconds(1)))
+                                .retrySchedule(Duration.ofSeconds(1))
+                                .delay(Duration.ofMillis(release % 2 == 0 ? 200 : 50)))
                 .child("eu", c -> c.of(STREAM).filter(inEurope).projection(new AsyncDelivery(stores.get("eu"))))
                 .child(
                         "latest",

@@ -88,6 +88,7 @@ final class Generator {
         }
         operations.addAll(generator.ending());
         TimerOperation.insert(operations, seed);
+        operations.addAll(Rollouts.draw(extras));
         return operations;
     }
 

@@ -83,6 +83,18 @@ enum BrokenEngine {
             "dev.fanout.testkit.memory.MemoryTimers",
             " || deletedSince",
             ""),
+    DELAY_SHORTENED_EARLY(
+            "a release shortens a delay while a live node declares the longer one",
+            "dev.fanout.internal.cluster.DelayRollout",
+            "if (proposals.contains(Optional.<Duration>empty()))",
+            "if (false)"),
+
+    WIDER_FILTER_IGNORED(
+            "a node passes an event that the filter of another live node accepts",
+            "dev.fanout.internal.cluster.FilterRollout",
+            "leaveTo(other, type);",
+            "if (type != null) return true;"),
+
     LOSS_UNCOUNTED(
             "records that were removed before their delivery are not counted as lost",
             "dev.fanout.internal.delivery.BatchPlan",
