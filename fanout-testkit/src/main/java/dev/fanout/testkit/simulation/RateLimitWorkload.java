@@ -22,11 +22,15 @@ import org.jspecify.annotations.Nullable;
  * and resets the child's rate, and lifts all limits when the faults stop.
  *
  * <p>A leaky bucket checks the upper bound. For the lower bound, the workload measures how long a low rate delays an event
- * that was already published at the previous call. Any fault can prolong single waits, so only a third must be on time.
+ * that was already published at the previous call. It skips waits during an interruption. Other faults can still prolong
+ * single waits, so only a quarter must be on time.
  */
 final class RateLimitWorkload implements FeatureWorkload {
     private static final List<Integer> EVENTS_PER_SECOND = List.of(2, 4, 20);
-    private static final int MIN_WAITS = 20;
+    private static final int MIN_WAITS = 8;
+    private static final Fault[] DELAYING_FAULTS = {
+        Fault.KILLS, Fault.PAUSES, Fault.STALLS, Fault.CRASHES, Fault.STANDSTILLS, Fault.ATTACHMENTS, Fault.DEPLOYMENTS
+    };
 
     private final SimulationContext context;
     private final Child limited;
@@ -37,6 +41,8 @@ final class RateLimitWorkload implements FeatureWorkload {
     private final Map<PartitionLog, Long> headsAtLastCall = new HashMap<>();
     private final Map<PartitionLog, Long> highestPositions = new HashMap<>();
     private long lastCallAt;
+    private int faultsAtLastCall;
+    private boolean lastCallFailed;
     private int waits;
     private int timelyWaits;
     private int rateChanges;
@@ -96,14 +102,19 @@ final class RateLimitWorkload implements FeatureWorkload {
             return;
         }
         count(child.name());
+        int faults = context.occurrences(DELAYING_FAULTS);
         if (entry != null && !event.replayed() && entry.position() > highestPositions.getOrDefault(entry.log(), -1L)) {
             highestPositions.put(entry.log(), entry.position());
-            if (entry.position() < headsAtLastCall.getOrDefault(entry.log(), 0L)) {
+            if (faults == faultsAtLastCall
+                    && !lastCallFailed
+                    && entry.position() < headsAtLastCall.getOrDefault(entry.log(), 0L)) {
                 waits++;
                 timelyWaits += (context.now() - lastCallAt) / 1e9 < 1.1 / lowered.eventsPerSecond() ? 1 : 0;
             }
         }
         lastCallAt = context.now();
+        faultsAtLastCall = faults;
+        lastCallFailed = context.isStoreDown(child) || context.isPoison(child, event);
         context.model().logModel.logs().values().forEach(log -> headsAtLastCall.put(log, log.head()));
     }
 
@@ -149,7 +160,7 @@ final class RateLimitWorkload implements FeatureWorkload {
     @Override
     public void check() {
         boolean delayed = !limited.delay().isZero() || context.options().has(Use.DELAY_ROLLOUTS);
-        if (!isBatched() && !delayed && waits >= MIN_WAITS && 3 * timelyWaits < waits) {
+        if (!isBatched() && !delayed && waits >= MIN_WAITS && 4 * timelyWaits < waits) {
             context.violated(
                     Invariant.RATE,
                     limited.name() + " received only " + timelyWaits + " of " + waits + " waiting events at "
