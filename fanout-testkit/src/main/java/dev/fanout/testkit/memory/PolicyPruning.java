@@ -30,7 +30,6 @@ final class PolicyPruning {
     private final Layout layout;
     private final List<Attachment> children = new ArrayList<>();
     private final Set<Long> inTransit = new HashSet<>();
-    private final Set<Long> parked;
     private final Set<Long> needed;
 
     PolicyPruning(MemoryDatabase database, Rule rule, Instant now) {
@@ -40,7 +39,6 @@ final class PolicyPruning {
         rule.route().forEach(this::addChildren);
         database.outbox.events().forEach(event -> inTransit.add(event.seq()));
         layout.streams().forEach(stream -> addRecords(stream, now.minus(stream.retention())));
-        this.parked = database.parked.events().map(EventRow::seq).collect(Collectors.toSet());
         this.needed = database.needed().map(EventRow::seq).collect(Collectors.toSet());
     }
 
@@ -141,8 +139,15 @@ final class PolicyPruning {
                                 .filter(next -> next.version() > event.version()
                                         && next.streams().contains(stream))
                                 .findFirst()
-                                .filter(next -> !inTransit.contains(next.seq()) && !parked.contains(next.seq()))
+                                .filter(next -> !inTransit.contains(next.seq()) && !isParked(next))
                                 .isPresent());
+    }
+
+    private boolean isParked(EventRow event) {
+        return children.stream()
+                .anyMatch(child -> database.parked
+                        .event(child, event.entityNo(), event.version())
+                        .isPresent());
     }
 
     private void remove(EventRow event) {

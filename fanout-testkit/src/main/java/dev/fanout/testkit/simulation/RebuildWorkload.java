@@ -153,7 +153,9 @@ final class RebuildWorkload {
     private boolean isKnownIncomplete(AttachmentModel attached) {
         Store<?> store = cluster.appendOnlyNode().store();
         String subject = IncompleteRebuilds.subject(attached.child.name(), attached.attachment.generation());
-        return (mayBeIncomplete.contains(attached.child)
+        // A window can pass a stalled start, or precede the restart after a late reset. The status shows its cutoff.
+        boolean unchecked = context.occurrences(Fault.STALLS) > 0;
+        return ((unchecked || mayBeIncomplete.contains(attached.child))
                         && store.history().pruned().containsKey(attached.partition(0).history.stream()))
                 || store.distances().read().problems().stream()
                         .anyMatch(problem -> problem.kind().equals(IncompleteRebuilds.KIND)

@@ -89,6 +89,7 @@ final class Generator {
         operations.addAll(generator.ending());
         TimerOperation.insert(operations, seed);
         operations.addAll(Rollouts.draw(extras));
+        operations.addAll(Removals.draw(generator.dice));
         return operations;
     }
 
