@@ -74,7 +74,7 @@ class ConsoleMountTest {
         @Bean
         @Order(1) // before the application's own chain
         SecurityFilterChain consoleSecurity(HttpSecurity http) throws Exception {
-            return http.securityMatcher("/fanout/**")
+            return http.securityMatcher(request -> request.getServletPath().equals("/fanout"))
                     .authorizeHttpRequests(requests -> requests.anyRequest().hasRole("OPERATOR"))
                     .httpBasic(Customizer.withDefaults())
                     .build();
