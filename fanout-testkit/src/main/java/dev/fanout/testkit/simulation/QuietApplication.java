@@ -85,6 +85,11 @@ final class QuietApplication implements Projection, Inspectable<Projection> {
         Store<MemoryTransaction> store = database.connect(time.another());
         return Fanout.builder(new ForwardingStore<MemoryTransaction>(store) {
                     @Override
+                    public void resetProjection(Appends.Work<MemoryTransaction, ?> reset) throws Exception {
+                        store.resetProjection(reset);
+                    }
+
+                    @Override
                     public Appends<MemoryTransaction> appends() {
                         return store.appends();
                     }

@@ -54,6 +54,11 @@ final class RetryScheduleWorkload implements FeatureWorkload {
     public Store<MemoryTransaction> observe(Store<MemoryTransaction> store) {
         return new ForwardingStore<>(store) {
             @Override
+            public void resetProjection(Appends.Work<MemoryTransaction, ?> reset) throws Exception {
+                store.resetProjection(reset);
+            }
+
+            @Override
             public Appends<MemoryTransaction> appends() {
                 return store.appends();
             }

@@ -15,9 +15,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
+import org.awaitility.Awaitility;
 
 /** The six steps of the demo. Each prints what it observes, and throws if that is wrong. */
 final class Demo {
@@ -138,16 +138,14 @@ final class Demo {
         return Bookmarks.add(fanout, tx, "Eve", names.get(0));
     }
 
-    private static Audits.Summary awaitPass(Audits audits, long number) throws InterruptedException, TimeoutException {
-        long start = System.nanoTime();
-        while (System.nanoTime() - start < TIMEOUT.toNanos()) {
-            Audits.Summary audit = audits.find(ClassSearch.NAME).orElseThrow();
-            if (audit.lastPass().filter(pass -> pass.number() >= number).isPresent()) {
-                return audit;
-            }
-            Thread.sleep(100);
-        }
-        throw new TimeoutException("The audit did not finish: " + audits.list());
+    private static Audits.Summary awaitPass(Audits audits, long number) {
+        return Awaitility.await("the audit's pass")
+                .atMost(TIMEOUT)
+                .until(
+                        () -> audits.find(ClassSearch.NAME).orElseThrow(),
+                        audit -> audit.lastPass()
+                                .filter(pass -> pass.number() >= number)
+                                .isPresent());
     }
 
     private static void awaitCounted(Fanout<Connection> fanout, Appended event) {
