@@ -111,6 +111,7 @@ final class ChildProblemFinder {
                         delivery,
                         retention(child, rebuildFailure.or(() -> delivery)),
                         incomplete(child),
+                        postponedSwitch(child),
                         parked(child))
                 .flatMap(Optional::stream)
                 .toList();
@@ -136,6 +137,28 @@ final class ChildProblemFinder {
                         firstLine(cause),
                         "Fix the cause; the rebuild retries by itself. To give up, run `fanout rebuild --cancel " + name
                                 + "`."));
+    }
+
+    /** A generation keeps the delay that it started with, and so trails a child whose delay was shortened. */
+    private Optional<Problem> postponedSwitch(Subject child) {
+        if (child.rebuild()
+                .filter(rebuild -> rebuild.form() == Rebuild.Form.BESIDE && rebuild.state() == Rebuild.State.FILLING)
+                .isEmpty()) {
+            return Optional.empty();
+        }
+        String name = child.name();
+        Duration delay = child.attachment().delay();
+        return survey.layout().attachments().stream()
+                .filter(other -> other.declared().equals(name) && other.delay().compareTo(delay) > 0)
+                .findFirst()
+                .map(generation -> new Problem(
+                        "rebuild_stalled",
+                        name,
+                        Severity.WARNING,
+                        "the rebuild of " + name + " cannot switch while events keep arriving",
+                        "the child's delay was shortened to " + duration(delay) + ", but " + generation.child()
+                                + " keeps " + duration(generation.delay()),
+                        "Run `fanout rebuild --cancel " + name + "`, and start the rebuild again."));
     }
 
     private Optional<Problem> delivery(Subject child) {

@@ -53,6 +53,8 @@ public final class FilterRollout {
     private static final String MISSED = "missed ";
     /** Prefix of the note that events of a type were missed, which also concerns filters that are declared later. */
     private static final String MISSED_TYPE = "type ";
+    /** Prefix of the note that a node has taken notes of missed events, and has yet to mark the child. */
+    private static final String MARK_DUE = "mark ";
 
     private static final int MAX_NOTES = 256;
     private static final String PROBLEM = "filter_rollout";
@@ -118,7 +120,7 @@ public final class FilterRollout {
         }
         Set<Set<String>> advertised = nodes.stream().map(Node::children).collect(Collectors.toSet());
         if (!stopping && !advertised.equals(reviewed)) {
-            read(children.all()).forEach(rollout -> rollout.review(survey));
+            read(children.all()).forEach(Rollout::review);
             reviewed = advertised;
         }
     }
@@ -266,17 +268,22 @@ public final class FilterRollout {
         }
 
         /** Marks the child if this node is to run it, and wants events that it has missed. */
-        void review(Survey survey) {
+        void review() {
             if (!isLive(child, own) || others.stream().anyMatch(one -> takesPrecedence(one) && isLive(child, one))) {
                 return;
             }
             Set<String> wanted = notes.stream().filter(this::isWanted).collect(Collectors.toSet());
             if (!wanted.isEmpty()) {
+                // The notes MUST be taken before the attachments are read. A rebuild that starts later is not
+                // marked here, but leaves new notes if it misses events.
+                Set<String> due = Set.of(MARK_DUE + Long.toHexString(platform.random()));
+                update(due, wanted, own);
+                Survey survey = store.leases().survey();
                 survey.layout().attachments().stream()
                         .filter(attachment -> attachment.declared().equals(child))
                         .filter(attachment -> !attachment.isCopy() || hasHadOwner(attachment, survey))
                         .forEach(attachment -> source.markIncomplete(attachment.no()));
-                update(Set.of(), wanted, own);
+                update(Set.of(), due, own);
                 store.distances().resolve(PROBLEM, child);
                 LOG.warn(
                         "child={} is marked as in need of a rebuild: nodes with another filter have passed events that this"
@@ -300,7 +307,8 @@ public final class FilterRollout {
         private boolean isWanted(String note) {
             return note.startsWith(MISSED_TYPE)
                     ? own.declarative().passesType(note.substring(MISSED_TYPE.length()))
-                    : note.equals(MISSED + own.fingerprint())
+                    : note.startsWith(MARK_DUE)
+                            || note.equals(MISSED + own.fingerprint())
                             || others.stream()
                                     .anyMatch(other -> note.equals(MISSED + other.fingerprint()) && own.covers(other));
         }

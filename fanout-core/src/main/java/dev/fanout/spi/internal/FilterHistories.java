@@ -8,7 +8,8 @@ import java.util.Set;
 
 /**
  * Stores the filters that processes have declared for a child. A store's {@link dev.fanout.spi.Attachments} may implement it.
- * Opening the store adds a changed filter to the history. A history survives a rename and a rebuild, and ends with a detach.
+ * Opening the store adds a changed filter to the history. A history survives a rename and a rebuild.
+ * A reattachment keeps its filters, because their nodes may still run, and drops its notes.
  * Filters are in their stored form, with an empty text for no filter.
  */
 public interface FilterHistories {

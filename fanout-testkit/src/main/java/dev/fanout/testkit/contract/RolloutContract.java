@@ -66,7 +66,7 @@ abstract class RolloutContract<T> extends AttachmentFixture<T> {
     }
 
     @Test
-    void a_history_survives_a_rename_and_a_rebuild_and_ends_with_a_detach() {
+    void a_history_survives_a_rename_and_a_rebuild_and_loses_its_notes_in_a_reattachment() {
         declare(FIRST);
         histories().updateFilterHistory("search", Set.of("a"), Set.of(), FIRST, FIRST);
 
@@ -78,7 +78,16 @@ abstract class RolloutContract<T> extends AttachmentFixture<T> {
         attachments.detach("finder");
         assertThat(historyOf("finder")).isNull();
         attachments.attach(child("finder", "assets", true));
-        assertThat(historyOf("finder")).isNull();
+        assertThat(historyOf("finder")).isEqualTo(new FilterHistory("", List.of("", FIRST), Set.of()));
+    }
+
+    @Test
+    void a_history_includes_a_filter_that_was_declared_while_the_child_was_detached() {
+        attachments.detach("search");
+        declare(FIRST);
+        attachments.attach(child("search", "assets", true));
+
+        assertThat(historyOf("search")).isEqualTo(new FilterHistory("", List.of("", FIRST), Set.of()));
     }
 
     @Test

@@ -35,12 +35,21 @@ final class FilterHistoryTable {
         return current.isEmpty() ? null : current;
     }
 
-    /** Stores the filter of a new attachment. */
+    /** Stores the filter of a new child. */
     void begin(String child, @Nullable String filter) {
         undoLog.put(histories, child, new FilterHistory(Objects.requireNonNullElse(filter, ""), List.of(), Set.of()));
     }
 
-    /** Stores the filter that a process declares for an attached child. */
+    /** Stores the filter of a reattached child, and drops the notes. */
+    void reattach(String child, @Nullable String filter) {
+        declare(child, filter);
+        undoLog.put(
+                histories,
+                child,
+                new FilterHistory(of(child).current(), of(child).filters(), Set.of()));
+    }
+
+    /** Stores the filter that a process declares for a stored child. */
     void declare(String child, @Nullable String filter) {
         FilterHistory before = of(child);
         String text = Objects.requireNonNullElse(filter, "");

@@ -198,8 +198,8 @@ final class LayoutTable {
         }
         if (known.state() != State.DETACHED) {
             update(known, child);
-            filters.declare(child.name(), child.filter());
         }
+        filters.declare(child.name(), child.filter());
         return Optional.empty();
     }
 
@@ -234,7 +234,11 @@ final class LayoutTable {
                 false,
                 before == null ? Set.of() : before.attachment().formerNames());
         undoLog.put(children, child.name(), new Stored(attachment, State.ATTACHED, false));
-        filters.begin(child.name(), child.filter());
+        if (before == null) {
+            filters.begin(child.name(), child.filter());
+        } else {
+            filters.reattach(child.name(), child.filter());
+        }
         undoLog.remove(replacedDelays, child.name());
         return attachment;
     }

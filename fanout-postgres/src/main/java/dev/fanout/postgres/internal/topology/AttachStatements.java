@@ -15,7 +15,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Collection;
-import java.util.OptionalInt;
+import java.util.Optional;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -68,21 +68,38 @@ public final class AttachStatements {
      * the child would write to a new generation of its store while readers still use the old one.
      */
     boolean reattach(Connection connection, Declaration.Child child) throws SQLException {
-        OptionalInt before = deleteDetached(connection, child.name());
-        boolean attached = attach(connection, child, before.orElse(0));
+        Optional<Detached> before = deleteDetached(connection, child.name());
+        boolean attached =
+                attach(connection, child, before.map(Detached::generation).orElse(0));
         if (attached && before.isPresent()) {
+            restoreFilters(connection, child, before.get());
             update(connection, "topology/raise-tokens", child.name());
             update(connection, "topology/move-blocks", child.name());
         }
         return attached;
     }
 
-    private OptionalInt deleteDetached(Connection connection, String child) throws SQLException {
+    private record Detached(int generation, String declared) {}
+
+    private void restoreFilters(Connection connection, Declaration.Child child, Detached before) throws SQLException {
+        try (PreparedStatement statement =
+                connection.prepareStatement(statements.chain("topology/restore-filters", "topology/set-filter"))) {
+            Parameters.of(statement)
+                    .add(before.declared())
+                    .add(child.name())
+                    .add(child.filter())
+                    .add(child.name())
+                    .add(child.filter());
+            statement.execute();
+        }
+    }
+
+    private Optional<Detached> deleteDetached(Connection connection, String child) throws SQLException {
         try (PreparedStatement statement =
                 connection.prepareStatement(statements.get("topology/delete-detached-child"))) {
             Parameters.of(statement).add(child);
             try (ResultSet row = statement.executeQuery()) {
-                return row.next() ? OptionalInt.of(row.getInt(1)) : OptionalInt.empty();
+                return row.next() ? Optional.of(new Detached(row.getInt(1), row.getString(2))) : Optional.empty();
             }
         }
     }

@@ -12,12 +12,14 @@ import dev.fanout.Rebuilds;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.DeclaredDelays;
+import dev.fanout.spi.internal.FilterHistories;
 import dev.fanout.testkit.memory.MemoryTransaction;
+import dev.fanout.testkit.spi.VirtualPlatform;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
-/** Rollouts that overlap a blue/green rebuild or a database failure. */
+/** Rollouts that overlap a rebuild, a reattachment or a database failure. */
 class InterruptedRolloutTest extends VirtualScene {
 
     private final Shelf shelf = new Shelf();
@@ -81,6 +83,69 @@ class InterruptedRolloutTest extends VirtualScene {
                         .orElseThrow()
                         .delay())
                 .isEqualTo(MINUTE);
+    }
+
+    @Test
+    void a_child_that_an_old_node_reattaches_receives_the_added_type() {
+        Fanout<MemoryTransaction> narrow = start(connect(), child -> child.filter(Filter.type("noted")));
+        Fanout<MemoryTransaction> wide = startWide();
+        narrow.children().detach("view");
+        narrow.children().attach("view");
+        time.pass(MINUTE);
+
+        String[] ids = "a b c d e f g h".split(" ");
+        append(wide, ids);
+        time.pass(MINUTE);
+
+        assertThat(shelf.contents()).containsOnlyKeys(ids);
+    }
+
+    @Test
+    void a_rebuild_by_an_old_node_does_not_lose_the_mark_of_a_stalled_wider_node() {
+        Fanout<MemoryTransaction> narrow = rollBackAndMissAnEvent();
+        AtomicBoolean stalling = new AtomicBoolean(true);
+        VirtualPlatform platform = time.another();
+        Fanout<MemoryTransaction> wide = start(
+                Intercepted.store(database.connect(platform), FilterHistories.class, call -> {
+                    if (call.is("markIncomplete") && stalling.getAndSet(false)) {
+                        narrow.rebuilds().start("view");
+                        platform.stop();
+                        time.pass(MINUTE);
+                        platform.resume();
+                    }
+                    return call.proceed();
+                }),
+                child -> child.filter(Filter.type("changed", "noted")));
+        time.pass(MINUTE.multipliedBy(10));
+
+        assertThat(wide.rebuilds().latest("view")).map(Rebuild::state).contains(Rebuild.State.DONE);
+        assertThat(shelf.contents()).containsOnlyKeys("b");
+        assertThat(wide.inspect().problems(wide.status()))
+                .anyMatch(problem -> problem.kind().equals("needs_rebuild"));
+    }
+
+    @Test
+    void the_status_shows_a_switch_that_a_shortened_delay_postpones() {
+        Fanout<MemoryTransaction> fanout = start(connect(), child -> child.delay(HOUR));
+        fanout.rebuilds().start("view", Rebuilds.Option.BESIDE);
+        fanout.children().pause("view");
+        fanout.children().delay("view", SECOND);
+        append(fanout, "a");
+        time.pass(MINUTE);
+        fanout.children().resume("view");
+        time.pass(MINUTE);
+
+        assertThat(shelf.serving).isZero();
+        assertThat(fanout.inspect().problems(fanout.status()))
+                .anyMatch(problem -> problem.kind().equals("rebuild_stalled"));
+
+        shelf.open(1); // a Shelf can only drop a generation that it has opened
+        fanout.rebuilds().cancel("view");
+        time.pass(MINUTE);
+        fanout.rebuilds().start("view", Rebuilds.Option.BESIDE);
+        time.pass(MINUTE);
+        assertThat(shelf.serving).isPositive();
+        assertThat(fanout.inspect().problems(fanout.status())).isEmpty();
     }
 
     private Fanout<MemoryTransaction> rollBackAndMissAnEvent() {
