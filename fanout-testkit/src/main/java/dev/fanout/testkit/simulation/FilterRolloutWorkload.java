@@ -40,8 +40,8 @@ final class FilterRolloutWorkload implements FeatureWorkload {
     private int processes;
     private boolean stopped;
 
-    /** The child's attachment and the ends of the logs when a process had stored its filter. */
-    private record Declared(int attachment, Map<PartitionLog, Long> heads) {
+    /** The ends of the logs when a process had stored its filter. */
+    private record Declared(Map<PartitionLog, Long> heads) {
 
         boolean precedes(Entry entry) {
             return entry.position() >= heads.getOrDefault(entry.log(), 0L);
@@ -57,13 +57,12 @@ final class FilterRolloutWorkload implements FeatureWorkload {
         if (!child.equals(Child.REFILTERED) || stopped) {
             return spec;
         }
-        // The first process reattaches children. If its filter were the wide one, declaring that again would start no
-        // history.
+        // If the first filter were the wide one, declaring that again would start no history.
         Filter filter = processes++ == 0
                 ? Filter.type(Child.EVEN)
                 : RELEASES.get(context.random().nextInt(RELEASES.size()));
         if (filter.equals(WIDE)) {
-            node.onOpened(() -> wide = isInForce(wide) ? wide : declaredNow());
+            node.onOpened(() -> wide = wide != null ? wide : declaredNow());
         }
         return spec.filter(filter);
     }
@@ -75,14 +74,7 @@ final class FilterRolloutWorkload implements FeatureWorkload {
         }
         Map<PartitionLog, Long> heads = new HashMap<>();
         attached.partitions().values().forEach(partition -> heads.put(partition.log, partition.log.head()));
-        return new Declared(attached.attachment.no(), heads);
-    }
-
-    /** A rebuild keeps the declared filters, and a reattachment drops them. */
-    private boolean isInForce(@Nullable Declared declared) {
-        return declared != null
-                && context.model().attachmentsSince(CHILD, declared.attachment() + 1).stream()
-                        .allMatch(AttachmentModel::isBackfilled);
+        return new Declared(heads);
     }
 
     @Override
@@ -101,8 +93,7 @@ final class FilterRolloutWorkload implements FeatureWorkload {
     @Override
     public Optional<String> unfinished() {
         AttachmentModel attached = Objects.requireNonNull(context.model().current(CHILD));
-        // a node that stalls during a review can mark an attachment that a rebuild has replaced meanwhile
-        if (needsRebuild() || (attached.isBackfilled() && context.options().has(Fault.STALLS))) {
+        if (needsRebuild()) {
             return Optional.empty();
         }
         return firstMissedSince(wide).map(entry -> attached + " lacks " + entry + ", but does not need a rebuild");
@@ -122,7 +113,7 @@ final class FilterRolloutWorkload implements FeatureWorkload {
     }
 
     private Optional<Entry> firstMissedSince(@Nullable Declared declared) {
-        if (declared == null || !isInForce(declared)) {
+        if (declared == null) {
             return Optional.empty();
         }
         AttachmentModel attached = Objects.requireNonNull(context.model().current(CHILD));
