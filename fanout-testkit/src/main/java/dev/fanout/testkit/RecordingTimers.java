@@ -22,9 +22,9 @@ final class RecordingTimers<T> implements Timers<T> {
     }
 
     @Override
-    public Duration schedule(T tx, Timer timer) {
+    public Duration schedule(T tx, Timer timer, long seenVersion) {
         try (MemoryTransaction own = store.database().begin()) {
-            Duration dueIn = timers.schedule(own, timer);
+            Duration dueIn = timers.schedule(own, timer, seenVersion);
             own.commit();
             return dueIn;
         }
@@ -61,10 +61,7 @@ final class RecordingTimers<T> implements Timers<T> {
     }
 
     @Override
-    public void skipSchedule(T tx, Key key, EntityRef entity, String eventType) {}
-
-    @Override
-    public void skipCancel(T tx, Key key) {}
+    public void reportSkipped(T tx, String child) {}
 
     @Override
     public List<Blocked> blocked() {

@@ -5,8 +5,8 @@ import dev.fanout.Append;
 import dev.fanout.internal.append.AppendPlan;
 import dev.fanout.internal.append.TimerRouter;
 import dev.fanout.internal.engine.Engine;
-import dev.fanout.internal.runtime.ReplayScope;
 import dev.fanout.spi.Appends.EntityAppend;
+import dev.fanout.spi.internal.DeliveryScope;
 import dev.fanout.spi.internal.Timers;
 import dev.fanout.spi.internal.Timers.Timer;
 import java.time.Instant;
@@ -29,29 +29,31 @@ public final class TimerScheduler<T> {
     public void schedule(T tx, String name, Instant dueAt, Append append, Supplier<AppendPlan> planner) {
         Timers.Key key = new Timers.Key(append.entity().tenant(), name);
         Timers.check(dueAt, append);
-        if (ReplayScope.isActive()) {
-            timersFor(tx)
-                    .ifPresent(timers -> append.events().stream()
-                            .findFirst()
-                            .ifPresent(event -> timers.skipSchedule(tx, key, append.entity(), event.type())));
+        if (DeliveryScope.isReplay()) {
+            reportSkipped(tx);
             return;
         }
         EntityAppend encoded =
                 TimerRouter.withRoutes(planner.get().inLockOrder().get(0), List.of());
         // Rounds up to the database's precision, so that the timer is never early.
         Instant rounded = dueAt.plusNanos(999).truncatedTo(ChronoUnit.MICROS);
-        engine.timerScheduled(
-                timers(tx).schedule(tx, new Timer(key, rounded, encoded, append.streams(), append.isHistoryOnly())));
+        Timer timer = new Timer(key, rounded, encoded, append.streams(), append.isHistoryOnly());
+        engine.timerScheduled(timers(tx).schedule(tx, timer, DeliveryScope.versionOf(append.entity())));
     }
 
     /** Deletes a timer, and returns whether it existed. */
     public boolean cancel(T tx, String tenant, String name) {
         Timers.Key key = new Timers.Key(tenant, name);
-        if (ReplayScope.isActive()) {
-            timersFor(tx).ifPresent(timers -> timers.skipCancel(tx, key));
+        if (DeliveryScope.isReplay()) {
+            reportSkipped(tx);
             return false;
         }
         return timers(tx).cancel(tx, key);
+    }
+
+    private void reportSkipped(T tx) {
+        DeliveryScope.childWithGaps()
+                .ifPresent(child -> timersFor(tx).ifPresent(timers -> timers.reportSkipped(tx, child)));
     }
 
     private Optional<Timers<T>> timersFor(T tx) {

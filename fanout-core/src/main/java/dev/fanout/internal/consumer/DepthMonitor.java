@@ -199,8 +199,8 @@ final class DepthMonitor {
             warnings.warn(
                     LOG,
                     "queue=" + queue + " has an instance with dead items",
-                    "queue={} instance={}/{} has dead items, which are no longer delivered: see dead(..) and requeue(..); the first"
-                            + " failed with: {}",
+                    "queue={} instance={}/{} has dead items, which wait for a requeue or a scheduled retry: see dead(..)"
+                            + " and requeue(..); the first failed with: {}",
                     queue,
                     line.tenant(),
                     line.id(),

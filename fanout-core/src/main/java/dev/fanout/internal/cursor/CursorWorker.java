@@ -26,6 +26,7 @@ import dev.fanout.internal.runtime.DeferredEventException;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
+import dev.fanout.internal.topology.DeliveryGaps;
 import dev.fanout.internal.upcast.UnknownRevisionException;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.FencedException;
@@ -115,8 +116,12 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
             childRuntime.onCheckpoint(checkpoint);
             cursorReporter.checkpointed(checkpoint, acknowledged);
         };
-        ProjectionInvoker projectionInvoker =
-                new ProjectionInvoker(platform, settings.handlerTimeout(), cursorReporter, childRuntime.incarnation());
+        ProjectionInvoker projectionInvoker = new ProjectionInvoker(
+                platform,
+                settings.handlerTimeout(),
+                cursorReporter,
+                childRuntime.incarnation(),
+                DeliveryGaps.isMarked(attachment) ? attachment.declared() : null);
         this.cursorState = new CursorState<>(
                 lease, attachment, partition.partition(), cursorStoreAccess.cursors(), settings.slabRecords());
         this.batchDelivery = childRuntime.batchDelivery(

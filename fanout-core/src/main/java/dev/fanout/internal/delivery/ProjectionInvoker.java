@@ -5,13 +5,14 @@ import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.runtime.HangListener;
-import dev.fanout.internal.runtime.ReplayScope;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.internal.DeliveryScope;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Calls a projection. Converts anything that it throws, including an {@link Error}, into a result, and interrupts a
@@ -24,15 +25,22 @@ public final class ProjectionInvoker {
     private final Duration timeout;
     private final HangListener hangListener;
     private final int incarnation;
+    private final @Nullable String childWithGaps;
     private final AtomicLong eventsPassed = new AtomicLong();
     private volatile boolean excludesUnread;
 
     /** Creates the invoker of a partition. Delivered events carry the given database incarnation. */
-    public ProjectionInvoker(Platform platform, Duration timeout, HangListener hangListener, int incarnation) {
+    public ProjectionInvoker(
+            Platform platform,
+            Duration timeout,
+            HangListener hangListener,
+            int incarnation,
+            @Nullable String childWithGaps) {
         this.platform = platform;
         this.timeout = timeout;
         this.hangListener = hangListener;
         this.incarnation = incarnation;
+        this.childWithGaps = childWithGaps;
     }
 
     /** The {@code apply} method of a projection. */
@@ -63,8 +71,7 @@ public final class ProjectionInvoker {
         try (CallWatchdog callWatchdog = new CallWatchdog(platform, timeout, idleTimeLeft, hangListener)) {
             callWatchdog.begin();
             try {
-                DeliveryResult deliveryResult =
-                        apply(delivered(events), excludesUnread ? some -> applyTracked(some, projection) : projection);
+                DeliveryResult deliveryResult = apply(delivered(events), projection);
                 return callWatchdog.end() && deliveryResult.failure() != null
                         ? deliveryResult.withCause(callWatchdog.timeoutException(null))
                         : deliveryResult;
@@ -75,9 +82,9 @@ public final class ProjectionInvoker {
     }
 
     /** Passes replayed and new events in separate calls, so that timers are ignored for exactly the replayed ones. */
-    private static DeliveryResult apply(List<Event> events, ProjectionCall projection) throws Exception {
+    private DeliveryResult apply(List<Event> events, ProjectionCall projection) throws Exception {
         if (events.stream().noneMatch(Event::replayed)) {
-            return DeliveryResult.of(events, projection.apply(events));
+            return DeliveryResult.of(events, applyTracked(events, false, projection));
         }
         List<Outcome> outcomes = new ArrayList<>(events.size());
         while (outcomes.size() < events.size()) {
@@ -85,8 +92,7 @@ public final class ProjectionInvoker {
             List<Event> run = events.subList(outcomes.size(), events.size()).stream()
                     .takeWhile(event -> event.replayed() == replayed)
                     .toList();
-            DeliveryResult result = DeliveryResult.of(
-                    run, replayed ? ReplayScope.call(() -> projection.apply(run)) : projection.apply(run));
+            DeliveryResult result = DeliveryResult.of(run, applyTracked(run, replayed, projection));
             outcomes.addAll(result.outcomes());
             if (result.failure() != null) {
                 break;
@@ -101,10 +107,12 @@ public final class ProjectionInvoker {
                 : events.stream().map(event -> event.in(incarnation)).toList();
     }
 
-    private List<Outcome> applyTracked(List<Event> events, ProjectionCall projection) throws Exception {
+    private List<Outcome> applyTracked(List<Event> events, boolean replayed, ProjectionCall projection)
+            throws Exception {
         ReadTrackingList tracked = new ReadTrackingList(events);
-        List<Outcome> outcomes = projection.apply(tracked);
-        if (outcomes != null) {
+        List<Outcome> outcomes =
+                DeliveryScope.call(replayed, tracked::furthestRead, childWithGaps, () -> projection.apply(tracked));
+        if (excludesUnread && outcomes != null) {
             eventsPassed.addAndGet(Math.min(0, Math.max(outcomes.size(), tracked.readUpTo()) - events.size()));
         }
         return outcomes;

@@ -4,6 +4,7 @@ package dev.fanout.internal.delivery;
 import dev.fanout.Event;
 import java.util.AbstractList;
 import java.util.List;
+import java.util.Optional;
 import java.util.RandomAccess;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -29,6 +30,11 @@ final class ReadTrackingList extends AbstractList<Event> implements RandomAccess
     @Override
     public int size() {
         return events.size();
+    }
+
+    /** Returns the furthest event that was read, which a loop over the batch is applying. */
+    Optional<Event> furthestRead() {
+        return readUpTo() == 0 ? Optional.empty() : Optional.of(events.get(readUpTo() - 1));
     }
 
     /** Returns the index after the last event that was read. */

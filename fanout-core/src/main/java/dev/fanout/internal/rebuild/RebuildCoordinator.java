@@ -79,6 +79,9 @@ public final class RebuildCoordinator implements Worker {
         /** Drops a generation. The coordinator retries after a failure. */
         void drop(int generation) throws Exception;
 
+        /** Ends the report of skipped timers, after a rebuild has delivered every event as new. */
+        default void sideEffectsRepeated() {}
+
         /** Starts comparing a drill's generation with the serving one. The coordinator retries after a failure. */
         GenerationComparison compare() throws Exception;
     }
@@ -282,6 +285,9 @@ public final class RebuildCoordinator implements Worker {
             LOG.warn("the drill of {} found a difference: rebuild it", end);
         } else {
             LOG.info("rebuilt {}", end);
+        }
+        if (rebuild.effects() && end.state() == Rebuild.State.DONE) {
+            store.sideEffectsRepeated();
         }
     }
 }

@@ -13,6 +13,7 @@ import dev.fanout.TransactionalProjection;
 import dev.fanout.UnknownChildException;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.DeclarationMapper;
+import dev.fanout.internal.topology.DeliveryGaps;
 import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.internal.topology.LazyGenerationProjection;
 import dev.fanout.internal.topology.ProjectionCapabilities;
@@ -78,18 +79,20 @@ public record RebuildPlanner<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
                     "it also got events of another stream, through a child that is detached, and would get none of these; pass"
                             + " INCOMPLETE to rebuild without them");
         }
-        if (form == Form.IN_PLACE
-                && !effects
-                && !how.contains(Option.INCOMPLETE)
-                && Timers.of(store)
-                        .filter(timers -> timers.hasParkedCalls(child))
-                        .isPresent()) {
+        boolean hasParkedCalls =
+                Timers.of(store).filter(timers -> timers.hasParkedCalls(child)).isPresent();
+        if (form == Form.IN_PLACE && !effects && !how.contains(Option.INCOMPLETE) && hasParkedCalls) {
             throw refused(
                     spec,
                     "it has parked events, and a rebuild neither schedules nor cancels their timers: requeue or discard"
                             + " them first, or pass INCOMPLETE if they set no timers");
         }
-        return new History.Order(child, form, empties, effects, DeclarationMapper.epoch(store.platform()));
+        String suffix = layout.attachment(child)
+                .filter(attached -> form != Form.DRILL)
+                .map(attached ->
+                        DeliveryGaps.epochSuffix(store, layout, attached, form == Form.BESIDE && hasParkedCalls))
+                .orElse("");
+        return new History.Order(child, form, empties, effects, DeclarationMapper.epoch(store.platform()) + suffix);
     }
 
     private void check(ChildSpec<T> child, Form form) {

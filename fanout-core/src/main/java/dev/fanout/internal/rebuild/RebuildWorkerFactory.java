@@ -21,6 +21,7 @@ import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.DeclarationMapper;
+import dev.fanout.internal.topology.DeliveryGaps;
 import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.internal.topology.EventsBeforeAttachment;
 import dev.fanout.internal.topology.LazyGenerationProjection;
@@ -36,6 +37,7 @@ import dev.fanout.spi.Lease;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.IncompleteRebuilds;
+import dev.fanout.spi.internal.TimerProblems;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
@@ -236,7 +238,7 @@ public record RebuildWorkerFactory<T>(
                     Rebuild.Form.IN_PLACE,
                     true,
                     rebuild.effects(),
-                    DeclarationMapper.epoch(store.platform())));
+                    DeclarationMapper.epoch(store.platform()) + DeliveryGaps.MARK));
         }
 
         @Override
@@ -264,6 +266,14 @@ public record RebuildWorkerFactory<T>(
                         child.name());
             }
             IncompleteRebuilds.resolve(store, child.name(), dropped);
+        }
+
+        @Override
+        public void sideEffectsRepeated() {
+            store.distances().resolve(TimerProblems.SKIPPED, rebuild.child());
+            layout.attachment(rebuild.child()).stream()
+                    .flatMap(attached -> attached.formerNames().stream())
+                    .forEach(name -> store.distances().resolve(TimerProblems.SKIPPED, name));
         }
 
         @Override

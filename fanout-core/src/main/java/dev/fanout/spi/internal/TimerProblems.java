@@ -16,22 +16,14 @@ public final class TimerProblems {
     /** How long a timer may be due before the status shows it. */
     public static final Duration OVERDUE_AFTER = Duration.ofMinutes(1);
 
-    /** The status lists at most this many refused timers, and about as many skipped ones. */
+    /** The status lists at most this many refused timers. */
     public static final int MAX_LISTED = 20;
 
     /** How long the status shows a dropped timer. */
     public static final Duration DROPPED_FOR = Duration.ofDays(1);
 
-    /** How long the status shows a skipped timer that is neither scheduled nor cancelled. */
-    public static final Duration SKIPPED_FOR = Duration.ofDays(7);
-
-    /** Stands for the skipped timers beyond {@link #MAX_LISTED}, until a listed one is scheduled. */
-    public static final Problem MORE_SKIPPED = new Problem(
-            "timer_skipped",
-            "timers",
-            Severity.WARNING,
-            "a rebuild has skipped more timers than the status lists",
-            "Schedule the missing timers, or rebuild the child with SIDE_EFFECTS, which also repeats its emails.");
+    /** The kind of {@link #skipped}. */
+    public static final String SKIPPED = "timer_skipped";
 
     private static final int MAX_SUBJECT = 500;
 
@@ -80,19 +72,20 @@ public final class TimerProblems {
                 .toList();
     }
 
-    /** Describes a timer that a projection asked for during a replay, and that is neither waiting nor has fired. */
-    public static Problem skipped(Timers.Key key, EntityRef entity) {
+    /** Describes a child whose timer calls were ignored for events that it may never have received. */
+    public static Problem skipped(String child) {
         return new Problem(
-                MORE_SKIPPED.kind(),
-                subject(key),
+                SKIPPED,
+                child,
                 Severity.WARNING,
-                "a rebuild did not schedule timer '" + key.name() + "' of " + entity
-                        + ", because a replayed event sets no timers, and the timer is neither waiting nor has fired",
-                MORE_SKIPPED.remedy() + " If the timer is not needed, run `fanout cancel-timer`.");
+                "a rebuild ignored the child's calls to schedule or cancel timers, and the child may not have received"
+                        + " those events before: timers may be missing, or may still be waiting",
+                "Schedule and cancel the timers from your own data, then call fanout.resolve(kind, subject). Or rebuild "
+                        + child + " with SIDE_EFFECTS, which also repeats its emails and sets fired or cancelled timers"
+                        + " again, so that they fire anew.");
     }
 
-    /** Returns the subject of a single timer's problems. */
-    public static String subject(Timers.Key key) {
+    private static String subject(Timers.Key key) {
         String subject = key.tenant() + "/" + key.name();
         return Causes.storable(subject.substring(0, Math.min(subject.length(), MAX_SUBJECT)));
     }

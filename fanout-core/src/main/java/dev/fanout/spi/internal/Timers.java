@@ -32,6 +32,9 @@ public interface Timers<T> {
     /** The cause of a timer that keeps its place in its entity's order. A timer with another cause blocks no other. */
     String LOCK_CONFLICT = "an open transaction is creating the entity, or holds another lock that the append needs";
 
+    /** Stands for the version that an entity has when its timer is scheduled. */
+    long CURRENT_VERSION = Long.MAX_VALUE;
+
     /** Identifies a timer. */
     record Key(String tenant, String name) {
 
@@ -137,9 +140,10 @@ public interface Timers<T> {
     /**
      * Stores a timer in the application's transaction, and replaces the one with the same key.
      *
+     * @param seenVersion the entity's version that the caller acts on; a later tombstone drops the timer
      * @return the time until it is due, which is zero for a time in the past
      */
-    Duration schedule(T tx, Timer timer);
+    Duration schedule(T tx, Timer timer, long seenVersion);
 
     /** Deletes a timer in the application's transaction, and returns whether it existed. */
     boolean cancel(T tx, Key key);
@@ -147,14 +151,8 @@ public interface Timers<T> {
     /** Returns whether a handle has this store's type. That of a decorator may not. */
     boolean accepts(Object tx);
 
-    /**
-     * Reports a timer that a replay would have scheduled as {@linkplain TimerProblems#skipped skipped}, unless it is
-     * waiting, its entity is deleted, or the entity has an event of its type. Scheduling or cancelling ends the report.
-     */
-    void skipSchedule(T tx, Key key, EntityRef entity, String eventType);
-
-    /** Ends the report of a skipped timer that a replay would have cancelled. */
-    void skipCancel(T tx, Key key);
+    /** Stores a child's {@link TimerProblems#skipped} in the application's transaction, until it is resolved. */
+    void reportSkipped(T tx, String child);
 
     /** Looks for due timers. The cost does not depend on how many are waiting. */
     Poll poll();

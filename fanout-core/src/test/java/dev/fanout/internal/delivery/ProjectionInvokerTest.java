@@ -11,13 +11,13 @@ import dev.fanout.internal.await.WaiterRegistry;
 import dev.fanout.internal.cursor.CursorReporter;
 import dev.fanout.internal.cursor.Records;
 import dev.fanout.internal.lag.PartitionFailureBuffer;
-import dev.fanout.internal.runtime.ReplayScope;
 import dev.fanout.internal.runtime.TestPlatform;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.internal.DeliveryScope;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -37,7 +37,8 @@ class ProjectionInvokerTest {
 
     private final TestPlatform platform = new TestPlatform();
     private final List<Duration> hanging = new ArrayList<>();
-    private final ProjectionInvoker projectionInvoker = new ProjectionInvoker(platform, TIMEOUT, cursorReporter(), 0);
+    private final ProjectionInvoker projectionInvoker =
+            new ProjectionInvoker(platform, TIMEOUT, cursorReporter(), 0, null);
     private final List<LogRecord> records =
             IntStream.range(0, 4).mapToObj(i -> Records.record(i, i, 1)).toList();
     private final Map<Long, Disposition> settled = new HashMap<>();
@@ -77,13 +78,13 @@ class ProjectionInvokerTest {
         List<String> calls = new ArrayList<>();
 
         DeliveryResult deliveryResult = projectionInvoker.call(mixed, events -> {
-            calls.add(events.size() + (ReplayScope.isActive() ? " replayed" : " new"));
+            calls.add(events.size() + (DeliveryScope.isReplay() ? " replayed" : " new"));
             return events.stream().map(event -> Outcome.applied()).toList();
         });
 
         assertThat(calls).containsExactly("1 replayed", "2 new", "1 replayed");
         assertThat(deliveryResult.acknowledged()).isEqualTo(4);
-        assertThat(ReplayScope.isActive()).isFalse();
+        assertThat(DeliveryScope.isReplay()).isFalse();
     }
 
     @Test

@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -127,23 +126,12 @@ abstract class TimerContract<T> extends StoreFixture<T> {
     }
 
     @Test
-    void a_skipped_timer_is_reported_only_while_it_is_missing() throws Exception {
-        appended(
-                AppendBuilder.to("deleted").tombstone(),
-                AppendBuilder.to("fired").event());
-        schedule("waiting", "waiting", 1);
-        commit(tx -> {
-            List.of("deleted", "fired", "waiting", "cancelled").forEach(id -> skip(tx, id));
-            timers().skipCancel(tx, key("cancelled"));
-        });
-        assertThat(problems()).isEmpty();
+    void skipped_timers_are_one_problem_per_child_until_it_is_resolved() throws Exception {
+        commit(tx -> List.of("a", "a", "b").forEach(child -> timers().reportSkipped(tx, child)));
+        assertThat(problems()).containsExactly("timer_skipped", "timer_skipped");
 
-        commit(tx -> IntStream.range(0, 25).forEach(i -> skip(tx, "t" + i)));
-        assertThat(problems()).hasSize(21).containsOnly("timer_skipped");
-        commit(tx -> timers().cancel(tx, key("t0")));
-        assertThat(problems()).hasSize(20);
-        schedule("t1", "t1", 1);
-        assertThat(problems()).hasSize(18);
+        store.distances().resolve("timer_skipped", "a");
+        assertThat(problems()).hasSize(1);
     }
 
     private Timers<T> timers() {
@@ -154,10 +142,6 @@ abstract class TimerContract<T> extends StoreFixture<T> {
         return new Timers.Key(EntityRef.DEFAULT_TENANT, name);
     }
 
-    private void skip(T tx, String id) {
-        timers().skipSchedule(tx, key(id), AppendBuilder.asset(id), "asset.changed");
-    }
-
     private Timers.Timer schedule(String name, String id, long second) throws Exception {
         Timers.Timer timer = new Timers.Timer(
                 key(name),
@@ -165,7 +149,7 @@ abstract class TimerContract<T> extends StoreFixture<T> {
                 AppendBuilder.to(id).event().build(),
                 Set.of(),
                 true);
-        commit(tx -> timers().schedule(tx, timer));
+        commit(tx -> timers().schedule(tx, timer, Timers.CURRENT_VERSION));
         return timer;
     }
 

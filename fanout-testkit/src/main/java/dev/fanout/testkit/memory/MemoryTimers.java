@@ -2,7 +2,6 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.EntityRef;
-import dev.fanout.Status;
 import dev.fanout.spi.Appends;
 import dev.fanout.spi.internal.TimerProblems;
 import dev.fanout.spi.internal.Timers;
@@ -36,7 +35,7 @@ final class MemoryTimers implements Timers<MemoryTransaction> {
     }
 
     @Override
-    public Duration schedule(MemoryTransaction tx, Timer timer) {
+    public Duration schedule(MemoryTransaction tx, Timer timer, long seenVersion) {
         return nodeConnection.read(() -> {
             tx.requireLive();
             database.transactions.lock(tx, timer.key());
@@ -47,8 +46,8 @@ final class MemoryTimers implements Timers<MemoryTransaction> {
                     .orElse(0L);
             Instant now = database.clock.instant();
             Instant fireAt = timer.dueAt().isAfter(now) ? timer.dueAt() : now;
-            tx.timers.put(timer.key(), Optional.of(new TimerRow(timer, fireAt, version, 0, null)));
-            resolveSkipped(tx, timer.key(), true);
+            tx.timers.put(
+                    timer.key(), Optional.of(new TimerRow(timer, fireAt, Math.min(version, seenVersion), 0, null)));
             return Duration.between(now, fireAt);
         });
     }
@@ -57,7 +56,6 @@ final class MemoryTimers implements Timers<MemoryTransaction> {
     public boolean cancel(MemoryTransaction tx, Key key) {
         return nodeConnection.read(() -> {
             tx.requireLive();
-            resolveSkipped(tx, key, false);
             if (!isVisible(tx, key)) {
                 return false;
             }
@@ -74,50 +72,11 @@ final class MemoryTimers implements Timers<MemoryTransaction> {
     }
 
     @Override
-    public void skipSchedule(MemoryTransaction tx, Key key, EntityRef entity, String eventType) {
+    public void reportSkipped(MemoryTransaction tx, String child) {
         nodeConnection.read(() -> {
             tx.requireLive();
-            boolean missing = !isVisible(tx, key)
-                    && database.entities.row(entity).filter(EntityRow::deleted).isEmpty()
-                    && database.entities.history(entity).stream()
-                            .noneMatch(event -> event.facts().type().equals(eventType));
-            return missing && tx.problemWrites.add(() -> reportSkipped(TimerProblems.skipped(key, entity)));
+            return tx.problemWrites.add(() -> database.problems.report(TimerProblems.skipped(child), LATEST));
         });
-    }
-
-    private void reportSkipped(Status.Problem problem) {
-        List<String> listed = skippedSubjects();
-        if (!listed.contains(problem.subject())) {
-            database.problems.report(
-                    listed.size() < TimerProblems.MAX_LISTED ? problem : TimerProblems.MORE_SKIPPED,
-                    database.clock.instant().plus(TimerProblems.SKIPPED_FOR));
-        }
-    }
-
-    @Override
-    public void skipCancel(MemoryTransaction tx, Key key) {
-        nodeConnection.read(() -> {
-            tx.requireLive();
-            resolveSkipped(tx, key, false);
-            return key;
-        });
-    }
-
-    private void resolveSkipped(MemoryTransaction tx, Key key, boolean unlistedToo) {
-        Status.Problem more = TimerProblems.MORE_SKIPPED;
-        tx.problemWrites.add(() -> {
-            if (unlistedToo && skippedSubjects().contains(TimerProblems.subject(key))) {
-                database.problems.resolve(more.kind(), more.subject());
-            }
-            database.problems.resolve(more.kind(), TimerProblems.subject(key));
-        });
-    }
-
-    private List<String> skippedSubjects() {
-        return database.problems.current(database.clock.instant()).stream()
-                .filter(problem -> problem.kind().equals(TimerProblems.MORE_SKIPPED.kind()))
-                .map(Status.Problem::subject)
-                .toList();
     }
 
     private boolean isVisible(MemoryTransaction tx, Key key) {

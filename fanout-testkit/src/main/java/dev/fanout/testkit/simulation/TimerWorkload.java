@@ -7,6 +7,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.DeliveryScope;
 import dev.fanout.spi.internal.Timers;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.WouldBlockException;
@@ -34,9 +35,6 @@ final class TimerWorkload implements FeatureWorkload {
     private boolean stopped;
     private boolean locksForLong;
 
-    /** All tasks share one thread, so a write counts as replayed while a slow or stalled replay is on the stack. */
-    private boolean replayed;
-
     TimerWorkload(SimulationContext context) {
         this.context = context;
         this.model = new TimerModel(context);
@@ -44,7 +42,6 @@ final class TimerWorkload implements FeatureWorkload {
 
     @Override
     public void afterCall(String method) {
-        replayed |= method.equals("skipSchedule") || method.equals("skipCancel");
         if (method.equals("fire") || method.equals("awaitAndFire")) {
             model.checkFiring(Objects.requireNonNull(store));
         }
@@ -76,14 +73,13 @@ final class TimerWorkload implements FeatureWorkload {
     }
 
     private void transact(Node node) {
+        if (DeliveryScope.isReplay()) {
+            // All tasks share one thread, so a slow or stalled replay on the stack would suppress the write.
+            return;
+        }
         MemoryTransaction tx = context.database().beginWithoutWaiting();
         try {
-            replayed = false;
             Runnable onCommit = write(node.fanout(), tx);
-            if (replayed) {
-                tx.rollback();
-                return;
-            }
             Duration longest = Duration.ofMillis(context.injects(Fault.LONG_TRANSACTIONS, 0.15) ? 5_000 : 300);
             endAfter(context.randomDuration(longest), tx, () -> {
                 if (!context.injects(Fault.ROLLBACKS, 0.3)) {
@@ -120,7 +116,7 @@ final class TimerWorkload implements FeatureWorkload {
         int choice = random.nextInt(8);
         if (choice == 0) {
             boolean existed = fanout.cancel(tx, tenant, key.name());
-            if (existed != (!replayed && model.waiting().contains(key))) {
+            if (existed != model.waiting().contains(key)) {
                 context.violated(Invariant.TIMERS, "cancelling " + key + " returned " + existed);
             }
             return existed ? () -> model.cancelled(key) : () -> {};

@@ -42,11 +42,10 @@ public final class PostgresTimers implements Timers<Connection> {
     }
 
     @Override
-    public Duration schedule(Connection tx, Timer timer) {
+    public Duration schedule(Connection tx, Timer timer, long seenVersion) {
         String what = "scheduling a timer for " + timer.entity();
         List<NewEvent> events = timer.append().events();
-        try (PreparedStatement statement =
-                prepareInApplication(tx, "append/schedule-timer", "append/resolve-skipped-timer")) {
+        try (PreparedStatement statement = prepareInApplication(tx, "append/schedule-timer")) {
             storeContext.requiredVersion().timerScheduled();
             Parameters.of(statement)
                     .add(timer.dueAt().toString())
@@ -63,8 +62,7 @@ public final class PostgresTimers implements Timers<Connection> {
                     .add(texts(events, NewEvent::type))
                     .add(texts(events, NewEvent::payload))
                     .add(texts(events, event -> HeaderJson.encode(event.headers())))
-                    .add(TimerProblems.subject(timer.key()))
-                    .add(true);
+                    .add(seenVersion);
             return MultiResults.of(statement).all(row -> micros(row.getLong(1))).stream()
                     .findFirst()
                     .orElseThrow(() -> new AppendRefusedException(what + ": the entity has no events yet, and a running"
@@ -77,13 +75,8 @@ public final class PostgresTimers implements Timers<Connection> {
 
     @Override
     public boolean cancel(Connection tx, Key key) {
-        try (PreparedStatement statement =
-                prepareInApplication(tx, "append/cancel-timer", "append/resolve-skipped-timer")) {
-            Parameters.of(statement)
-                    .add(key.tenant())
-                    .add(key.name())
-                    .add(TimerProblems.subject(key))
-                    .add(false);
+        try (PreparedStatement statement = prepareInApplication(tx, "append/cancel-timer")) {
+            Parameters.of(statement).add(key.tenant()).add(key.name());
             return MultiResults.of(statement).all(row -> row.getBoolean(1)).get(0);
         } catch (SQLException e) {
             throw appends.failure(tx, "cancelling a timer", e);
@@ -96,39 +89,24 @@ public final class PostgresTimers implements Timers<Connection> {
     }
 
     @Override
-    public void skipSchedule(Connection tx, Key key, EntityRef entity, String eventType) {
+    public void reportSkipped(Connection tx, String child) {
         try (PreparedStatement statement = prepareInApplication(tx, "append/report-skipped-timer")) {
-            List<Status.Problem> problems = List.of(TimerProblems.skipped(key, entity), TimerProblems.MORE_SKIPPED);
+            Status.Problem problem = TimerProblems.skipped(child);
             Parameters.of(statement)
-                    .add(TimerProblems.SKIPPED_FOR.toMillis())
-                    .add(key.tenant())
-                    .add(key.name())
-                    .add(entity.type())
-                    .add(entity.id())
-                    .add(eventType)
-                    .add(texts(problems, Status.Problem::subject))
-                    .add(texts(problems, Status.Problem::cause))
-                    .add(texts(problems, Status.Problem::remedy))
-                    .add(TimerProblems.MAX_LISTED);
+                    .add(problem.kind())
+                    .add(problem.subject())
+                    .add(problem.severity().name())
+                    .add(problem.cause())
+                    .add(problem.remedy());
             statement.execute();
         } catch (SQLException e) {
-            throw appends.failure(tx, "checking a timer of " + entity, e);
+            throw appends.failure(tx, "reporting the skipped timers of " + child, e);
         }
     }
 
-    @Override
-    public void skipCancel(Connection tx, Key key) {
-        try (PreparedStatement statement = prepareInApplication(tx, "append/resolve-skipped-timer")) {
-            Parameters.of(statement).add(TimerProblems.subject(key)).add(false);
-            statement.execute();
-        } catch (SQLException e) {
-            throw appends.failure(tx, "checking a timer", e);
-        }
-    }
-
-    private PreparedStatement prepareInApplication(Connection tx, String... names) throws SQLException {
+    private PreparedStatement prepareInApplication(Connection tx, String name) throws SQLException {
         appends.requireWritable(tx);
-        return tx.prepareStatement(storeContext.statements().chain(names));
+        return tx.prepareStatement(storeContext.statements().get(name));
     }
 
     @Override

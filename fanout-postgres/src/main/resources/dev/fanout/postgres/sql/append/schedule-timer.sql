@@ -1,6 +1,7 @@
 -- Stores a timer in the caller's transaction, and replaces the one with the same key. Sends no notification.
 -- Parameters: 1 due time (ISO 8601) · 2 tenant · 3 key · 4 entity type · 5 entity id · 6 idempotency key or null · 7 bytes
 --   · 8 the last event is a tombstone · 9 history only · 10 streams · 11 event ids · 12 event types · 13 payloads · 14 headers (text[])
+--   · 15 the entity's version that the caller acts on
 -- Returns the microseconds until it is due. Returns no row and writes nothing if the entity has no events while a node of a release
 --   without timers is registered: that node's erasure would not find the timer.
 -- Reads: entity by its unique key; node (small) · Writes: timer by primary key · Locks: the timer, until the transaction ends
@@ -12,7 +13,7 @@ select g.due_at, greatest(g.due_at, pg_catalog.clock_timestamp()), coalesce(e.ve
                 ?::text[], ?::text[], ?::text[], ?::text[], ?::text[]))
        g (due_at, tenant, key, entity_type, entity_id, idempotency_key, size, deletes, history_only,
           streams, event_ids, event_types, payloads, headers)
-  left join lateral (select k.version from ${schema}.entity k
+  left join lateral (select least(k.version, ?::bigint) as version from ${schema}.entity k
                       where k.tenant = g.tenant and k.type = g.entity_type and k.id = g.entity_id limit 1) e on true
  where e.version is not null or not exists (select from ${schema}.node n where n.schema_version < 26)
     on conflict (tenant, key) do update

@@ -27,8 +27,7 @@ record TimerOperation(Kind kind, String name, EntityRef entity, int second) impl
         FIRE,
         AWAIT,
         POSTPONE,
-        SKIP_SCHEDULE,
-        SKIP_CANCEL,
+        REPORT_SKIPPED,
         ERASE
     }
 
@@ -70,10 +69,9 @@ record TimerOperation(Kind kind, String name, EntityRef entity, int second) impl
                     : claimed.stream().map(one -> one.timer().key()).toList();
         };
         switch (kind) {
-            case SCHEDULE -> commit(side, tx -> timers.schedule(tx, timer(key)));
+            case SCHEDULE -> commit(side, tx -> timers.schedule(tx, timer(key), Timers.CURRENT_VERSION));
             case CANCEL -> commit(side, tx -> results.add(timers.cancel(tx, key)));
-            case SKIP_SCHEDULE -> commit(side, tx -> timers.skipSchedule(tx, key, entity, "asset.changed"));
-            case SKIP_CANCEL -> commit(side, tx -> timers.skipCancel(tx, key));
+            case REPORT_SKIPPED -> commit(side, tx -> timers.reportSkipped(tx, name));
             case ERASE -> results.add(timers.erase(entity.tenant(), second % 2 == 0 ? entity : null));
             case FIRE -> timers.fire(List.of(), LIMIT, Long.MAX_VALUE, firing);
             case AWAIT ->

@@ -14,6 +14,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
+import dev.fanout.Filter;
 import dev.fanout.Generations;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
@@ -253,11 +254,51 @@ abstract class TimersContract<T> {
     }
 
     @Test
-    void the_status_lists_the_timers_that_a_new_projection_lacks_after_its_rebuild() throws Exception {
+    void a_late_childs_skipped_timers_are_reported_until_a_rebuild_sets_them() throws Exception {
         Fanout<T> earlier = started(orders());
-        append(earlier, event(ORDER, "placed"));
-        append(earlier, event(EntityRef.of("order", "2"), "placed").eventJson("paid", "{}"));
-        until(() -> received.size() == 3);
+        append(earlier, event(ORDER, "expired").eventJson("placed", "{}"));
+        until(() -> received.size() == 2);
+        earlier.close();
+        Fanout<T> fanout = withDeadlines(Filter.anyType());
+
+        assertThat(skippedByRebuild(fanout)).containsExactly("deadlines");
+        assertThat(cancel(fanout, "expire/1")).isFalse();
+        assertThat(skippedByRebuild(fanout)).containsExactly("deadlines");
+        skippedByRebuild(fanout, Rebuilds.Option.SIDE_EFFECTS);
+        until(() -> subjects(fanout, "timer_skipped").isEmpty());
+        assertThat(cancel(fanout, "expire/1")).isTrue();
+        assertThat(skippedByRebuild(fanout)).isEmpty();
+    }
+
+    @Test
+    void a_cancel_that_a_narrower_filter_missed_is_reported_by_one_rebuild() throws Exception {
+        Fanout<T> earlier = withDeadlines(Filter.type("placed"));
+        append(earlier, event(ORDER, "placed").eventJson("paid", "{}"));
+        advance(Duration.ofSeconds(1), earlier);
+        assertThat(skippedByRebuild(earlier)).isEmpty();
+        earlier.close();
+        Fanout<T> fanout = withDeadlines(Filter.type("paid"));
+
+        assertThat(skippedByRebuild(fanout)).containsExactly("deadlines");
+        fanout.resolve("timer_skipped", "deadlines");
+        assertThat(skippedByRebuild(fanout)).isEmpty();
+    }
+
+    @Test
+    void a_timer_for_an_event_before_a_tombstone_spares_the_recreated_entity() throws Exception {
+        Fanout<T> fanout = withDeadlines(Filter.anyType());
+        EntityRef placedAgain = EntityRef.of("order", "2");
+        append(fanout, event(ORDER, "placed").deleted().eventJson("drafted", "{}"));
+        append(fanout, event(placedAgain, "placed").deleted().eventJson("placed", "{}"));
+
+        advance(ofHours(1), fanout);
+
+        assertThat(types(fanout, ORDER)).endsWith("drafted");
+        assertThat(types(fanout, placedAgain)).endsWith("expired");
+        assertThat(subjects(fanout, "timer_dropped")).containsExactly("order");
+    }
+
+    private Fanout<T> withDeadlines(Filter filter) {
         AtomicReference<Fanout<T>> self = new AtomicReference<>();
         TransactionalProjection<T> deadlines = new TransactionalProjection<>() {
             @Override
@@ -265,7 +306,7 @@ abstract class TimersContract<T> {
                 String key = "expire/" + event.entity().id();
                 if (event.type().equals("placed")) {
                     self.get().schedule(tx, key, now().plus(ofHours(1)), event(event.entity(), "expired"));
-                } else {
+                } else if (event.type().equals("paid")) {
                     self.get().cancel(tx, key);
                 }
                 return Outcome.applied();
@@ -274,22 +315,22 @@ abstract class TimersContract<T> {
             @Override
             public void reset(T tx) {}
         };
-        earlier.close();
-        Fanout<T> fanout = built(orders().child("deadlines", c -> c.of("orders").transactional(deadlines)));
+        Fanout<T> fanout = built(
+                orders().child("deadlines", c -> c.of("orders").filter(filter).transactional(deadlines)));
         self.set(fanout);
         fanout.start();
-
-        assertThat(skippedByRebuild(fanout)).containsExactly(ORDER.tenant() + "/expire/1");
-        assertThat(skippedByRebuild(fanout, Rebuilds.Option.SIDE_EFFECTS)).isEmpty();
-        assertThat(skippedByRebuild(fanout)).isEmpty();
-        assertThat(cancel(fanout, "expire/1")).isTrue();
+        return fanout;
     }
 
     private List<String> skippedByRebuild(Fanout<T> fanout, Rebuilds.Option... options) {
         fanout.rebuilds().start("deadlines", options);
         until(() -> fanout.rebuilds().latest("deadlines").orElseThrow().state().isOver());
+        return subjects(fanout, "timer_skipped");
+    }
+
+    private List<String> subjects(Fanout<T> fanout, String kind) {
         return fanout.status().problems().stream()
-                .filter(problem -> problem.kind().equals("timer_skipped"))
+                .filter(problem -> problem.kind().equals(kind))
                 .map(Status.Problem::subject)
                 .toList();
     }

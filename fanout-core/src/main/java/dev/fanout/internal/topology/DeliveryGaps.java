@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.topology;
+
+import dev.fanout.spi.Cursors.Counts;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.FilterHistories;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
+
+/**
+ * Determines whether a rebuild may replay events that the child never processed. Gates cannot tell, because a later
+ * version hides a missed one.
+ *
+ * <p>A rebuild replaces the attachment that holds the evidence. The result is therefore a suffix of the new epoch, which
+ * commits with the rebuild's start and reaches every node. Filter histories and upstream discards outlive a rebuild, so
+ * the suffix also has their fingerprint, and the next rebuild counts them only if they have changed.
+ */
+public final class DeliveryGaps {
+
+    /** Ends the epoch of an attachment whose predecessor may have missed events. */
+    public static final String MARK = "-gaps";
+
+    private DeliveryGaps() {}
+
+    /** Returns whether an attachment's replays may include events that the child never processed. */
+    public static boolean isMarked(Attachment attachment) {
+        return attachment.epoch().endsWith(MARK);
+    }
+
+    /**
+     * Returns the suffix for the epoch of a child's next attachment.
+     *
+     * @param awaitsParked whether the rebuild waits for the child's parked events
+     */
+    public static String epochSuffix(Store<?> store, Layout layout, Attachment child, boolean awaitsParked) {
+        List<String> lasting = new ArrayList<>(widenings(store, child));
+        for (Attachment parent : UpstreamChain.upstream(layout, child)) {
+            lasting.addAll(widenings(store, parent));
+            long discarded = count(store, layout, parent, Counts::discarded);
+            if (discarded > 0) {
+                lasting.add(parent.no() + " discarded " + discarded);
+            }
+        }
+        String fingerprint = lasting.isEmpty() ? "" : "-" + Integer.toHexString(lasting.hashCode());
+        boolean hasGaps = !child.epoch().contains(fingerprint)
+                || store.attachments().all().stream()
+                        .anyMatch(stored -> stored.attachment().no() == child.no() && stored.needsRebuild())
+                || EventsBeforeAttachment.lacksUpTo(store, layout, child) > 0
+                || count(store, layout, child, counts -> counts.discarded() + (awaitsParked ? 0 : counts.parked())) > 0;
+        return hasGaps ? fingerprint + MARK : fingerprint;
+    }
+
+    private static List<String> widenings(Store<?> store, Attachment child) {
+        return store.extension(FilterHistories.class).stream()
+                .flatMap(histories -> histories.filterHistories(List.of(child.child())).values().stream())
+                .flatMap(history -> history.filters().stream()
+                        .filter(earlier ->
+                                !DeclaredFilter.parse(earlier).covers(DeclaredFilter.parse(history.current())))
+                        .map(earlier -> earlier + " to " + history.current()))
+                .toList();
+    }
+
+    private static long count(Store<?> store, Layout layout, Attachment child, ToLongFunction<Counts> counter) {
+        return IntStream.range(0, layout.stream(child.stream()).orElseThrow().partitions())
+                .mapToObj(partition -> store.cursors().cursor(child, partition).counts())
+                .mapToLong(counter)
+                .sum();
+    }
+}

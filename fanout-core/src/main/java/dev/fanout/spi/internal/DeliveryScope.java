@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spi.internal;
+
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Tells the timer calls of a projection which events their thread is applying. */
+public final class DeliveryScope {
+
+    private static final ThreadLocal<@Nullable DeliveryScope> CURRENT = new ThreadLocal<>();
+
+    private final boolean replay;
+    private final Supplier<Optional<Event>> event;
+    private final @Nullable String childWithGaps;
+
+    private DeliveryScope(boolean replay, Supplier<Optional<Event>> event, @Nullable String childWithGaps) {
+        this.replay = replay;
+        this.event = event;
+        this.childWithGaps = childWithGaps;
+    }
+
+    /**
+     * Runs code that applies a batch, whose events are either all replayed or all new.
+     *
+     * @param event supplies the event that is being applied, or a later one of the batch
+     * @param childWithGaps the child's name, if its replays may include events that it never received
+     */
+    public static <R> R call(
+            boolean replay, Supplier<Optional<Event>> event, @Nullable String childWithGaps, Callable<R> code)
+            throws Exception {
+        DeliveryScope outer = CURRENT.get();
+        CURRENT.set(new DeliveryScope(replay, event, childWithGaps));
+        try {
+            return code.call();
+        } finally {
+            CURRENT.set(outer);
+        }
+    }
+
+    /** Returns whether the calling thread is applying replayed events. */
+    public static boolean isReplay() {
+        DeliveryScope scope = CURRENT.get();
+        return scope != null && scope.replay;
+    }
+
+    /** Returns the calling child, if its replays may include events that it never received. */
+    public static Optional<String> childWithGaps() {
+        return Optional.ofNullable(CURRENT.get()).map(scope -> scope.childWithGaps);
+    }
+
+    /** Returns the version of an entity that the thread is applying, or else {@link Timers#CURRENT_VERSION}. */
+    public static long versionOf(EntityRef entity) {
+        return Optional.ofNullable(CURRENT.get())
+                .flatMap(scope -> scope.event.get())
+                .filter(event -> event.entity().equals(entity))
+                .map(Event::version)
+                .orElse(Timers.CURRENT_VERSION);
+    }
+}
