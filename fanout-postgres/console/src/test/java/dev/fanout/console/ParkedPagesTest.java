@@ -32,14 +32,18 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Bulk actions, the search and the nodes. Each test has its own children, whose names are also their entity types. */
 @Tag("long")
 @FanoutTest
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ParkedPagesTest {
 
     /** The cause with which the projections park an entity. */
@@ -242,6 +246,7 @@ class ParkedPagesTest {
     }
 
     @Test
+    @Order(1) // a node of an earlier release cannot join once another test has set a rate limit
     void the_nodes_page_shows_live_and_dead_nodes_with_their_versions_and_work() {
         // The test inserts the row that a crashed node of an earlier release leaves.
         database.execute("insert into fanout.node (name, lease_length, children, knows_sets)"

@@ -10,19 +10,19 @@ import java.util.function.UnaryOperator;
  */
 enum BrokenStatement {
     NO_FENCE(
-            6,
+            1,
             "a stale owner's write is not refused",
             "l.node = ? and l.token = ? for share)",
             "(l.node = ? and l.token = ?) is not null for share)"),
 
     NO_CHECK_OF_THE_TAIL(
-            2,
+            24,
             "a relay publishes although the log has lost what it remembers",
             "publish_few(?, ?, ?,",
             "publish_few(?, ?, (?::bigint[])[1:0],"),
 
     STEP_WITHOUT_THE_COMPARISON(
-            8,
+            6,
             "a step is written although the ledger does not stand where it begins",
             "where coalesce(s.stored_step, 0) = s.from_step and coalesce(s.stored_position, 0) = s.from_position",
             "where true"),
@@ -34,13 +34,13 @@ enum BrokenStatement {
             "where l.resource = s.resource"),
 
     EPOCH_IGNORED(
-            1,
+            3,
             "an attachment that is over moves the cursor",
             "s.epoch = (select a.epoch from \"fanout\".attachment a where a.no = s.attachment and a.detached_at is null)",
             "s.epoch is not null"),
 
     TAIL_IGNORED(
-            6,
+            43,
             "an attachment at the tail begins where an earlier one may have been",
             "else (select l.position + 1 from",
             "else (select 0 * l.position from"),
@@ -52,7 +52,7 @@ enum BrokenStatement {
             "true as is_due"),
 
     REQUEUED_AHEAD(
-            6,
+            13,
             "a request takes hold of what is parked after it",
             "order by p.version desc limit 1), b.version)",
             "order by p.version desc limit 1), b.version) + 1"),
