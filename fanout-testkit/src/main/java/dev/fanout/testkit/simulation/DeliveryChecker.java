@@ -7,6 +7,7 @@ import dev.fanout.testkit.simulation.AttachmentModel.PartitionModel;
 import dev.fanout.testkit.simulation.PartitionLog.Entry;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 
 /**
  * Checks the invariants of projection calls. Ignores calls for ended attachments. A stale owner may still be in the
@@ -17,11 +18,14 @@ final class DeliveryChecker {
     private final ViolationReporter violations;
     private final LeaseModel leaseModel;
     private final DatabaseClock clock;
+    private final Predicate<Entry> isPruned;
 
-    DeliveryChecker(ViolationReporter violations, LeaseModel leaseModel, DatabaseClock clock) {
+    DeliveryChecker(
+            ViolationReporter violations, LeaseModel leaseModel, DatabaseClock clock, Predicate<Entry> isPruned) {
         this.violations = violations;
         this.leaseModel = leaseModel;
         this.clock = clock;
+        this.isPruned = isPruned;
     }
 
     /** Checks the start of a call. */
@@ -128,7 +132,7 @@ final class DeliveryChecker {
      */
     private void requireDeleted(AttachmentModel target, PartitionModel source, Entry deleted, Entry entry) {
         PartitionLog log = deleted.log();
-        if (!log.wasRemoved(deleted.position())) {
+        if (!log.wasRemoved(deleted.position()) && !isPrunedBeforeBackfill(source, deleted)) {
             violations.violated(Invariant.VERSIONS_GROW, target + " received " + entry + " before " + deleted);
         }
         for (long at = source.cursor.position(); at < deleted.position(); at++) {
@@ -140,6 +144,13 @@ final class DeliveryChecker {
                                 + ", which was deleted, while its cursor waits for " + ahead);
             }
         }
+    }
+
+    /** The last record of an ended partition stays in the log, but a policy may prune its event. */
+    private boolean isPrunedBeforeBackfill(PartitionModel source, Entry entry) {
+        return entry.position() < source.startPosition
+                && entry.position() + 1 == entry.log().head()
+                && isPruned.test(entry);
     }
 
     private void checkRedelivery(AttachmentModel target, Lease lease, Entry entry) {

@@ -35,6 +35,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,7 +57,12 @@ final class Model {
     private final CheckpointChecker checkpoints;
     private final Map<Integer, AttachmentModel> attached = new TreeMap<>();
 
-    Model(ViolationReporter violations, DatabaseClock clock, Trace trace, MemoryDatabase database) {
+    Model(
+            ViolationReporter violations,
+            DatabaseClock clock,
+            Trace trace,
+            MemoryDatabase database,
+            Predicate<Entry> isPruned) {
         this.violations = violations;
         this.clock = clock;
         this.trace = trace;
@@ -65,7 +71,7 @@ final class Model {
         this.delays = new DelayChecker(violations, clock);
         this.pending = new PendingPublications(violations);
         this.effects = new TransactionalEffects(database, violations);
-        this.deliveries = new DeliveryChecker(violations, leaseModel, clock);
+        this.deliveries = new DeliveryChecker(violations, leaseModel, clock, isPruned);
         this.checkpoints = new CheckpointChecker(violations);
     }
 

@@ -59,7 +59,7 @@ final class SimulationContext implements ViolationReporter {
         this.random = new Random(options.seed());
         this.clock = new DatabaseClock(this::now);
         this.database = MemoryDatabase.create(clock);
-        this.model = new Model(this, clock, trace, database);
+        this.model = new Model(this, clock, trace, database, entry -> isPruned(entry.entity(), entry.version()));
         this.queueChecker = new QueueChecker(this, model, clock);
         this.workloads = FeatureWorkload.selected(this);
     }
