@@ -6,6 +6,7 @@ import dev.fanout.Filter;
 import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.RecordSourceKind;
 import dev.fanout.internal.topology.ChildFilter;
+import dev.fanout.internal.topology.DeclaredFilter;
 import dev.fanout.internal.topology.ErasedTypeMatcher;
 import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Cursors.Aside;
@@ -27,8 +28,8 @@ import java.util.stream.Collectors;
  *
  * <p>A child holds an entity if it has a gate for it, or if this worker has accepted one of its events. Without either,
  * the child may still hold it: see {@link OfChild#unrecorded()}, or an earlier worker delivered an event to an external
- * store and wrote no checkpoint. The tombstone then passes as a precaution, unless the filter's types rule the entity
- * out.
+ * store and wrote no checkpoint. The tombstone then passes as a precaution, unless the types of every release's
+ * filter rule the entity out.
  */
 public final class ChildTombstoneRouter {
 
@@ -37,6 +38,7 @@ public final class ChildTombstoneRouter {
     private final CursorState<?> cursorState;
     private final Upcasters upcasters;
     private final Platform platform;
+    private final String ownFilter;
     private final boolean isQueue;
     private final boolean isExternal;
 
@@ -70,6 +72,7 @@ public final class ChildTombstoneRouter {
         this.cursorState = cursorState;
         this.upcasters = upcasters;
         this.platform = platform;
+        this.ownFilter = DeclaredFilter.of(spec).text();
         this.isQueue = spec.kind() == ChildSpec.Kind.QUEUE;
         this.isExternal = spec.projection() != null || attachment.kindChanged();
         // A rename gives the child new leases.
@@ -118,13 +121,22 @@ public final class ChildTombstoneRouter {
             return false;
         }
         List<Filter> filters = known.hadOtherFilter() ? List.of() : filter.declaratives();
-        if (!new ErasedTypeMatcher(tombstone.event(), known.types(), upcasters).couldPass(filters)) {
+        ErasedTypeMatcher matcher = new ErasedTypeMatcher(tombstone.event(), known.types(), upcasters);
+        boolean couldPass = matcher.couldPass(filters);
+        if (!couldPass && !couldPassAnotherRelease(matcher, known)) {
             return false;
         }
-        if (filters.stream().allMatch(Filter::isAnyType)) {
+        if (!couldPass || filters.stream().allMatch(Filter::isAnyType)) {
             declinable.merge(entity, tombstone.position(), Math::max);
         }
         return true;
+    }
+
+    private boolean couldPassAnotherRelease(ErasedTypeMatcher matcher, OfChild known) {
+        return known.filters().stream()
+                .filter(text -> !text.equals(ownFilter))
+                .anyMatch(text ->
+                        matcher.couldPass(List.of(DeclaredFilter.parse(text).declarative())));
     }
 
     private boolean mayBeUntracked(LogRecord tombstone, OfChild known) {

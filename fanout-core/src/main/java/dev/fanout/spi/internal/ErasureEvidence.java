@@ -40,6 +40,7 @@ public interface ErasureEvidence {
      *     is being rebuilt
      * @param attachedBefore whether the attachment is older than the erasure
      * @param hadOtherFilter whether an earlier attachment with another filter may have received the entity
+     * @param filters the child's stored filter and its {@linkplain FilterHistories history}, in their stored form
      */
     record OfChild(
             long erasedVersion,
@@ -47,6 +48,7 @@ public interface ErasureEvidence {
             boolean unrecorded,
             boolean attachedBefore,
             boolean hadOtherFilter,
+            Set<String> filters,
             ErasedTypes types) {}
 
     /**

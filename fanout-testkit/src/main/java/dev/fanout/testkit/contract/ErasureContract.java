@@ -161,15 +161,44 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
         assertThat(evidence.ofChild(child("search"), all))
                 .isEqualTo(Map.of(
                         a,
-                        new OfChild(4, true, false, true, false, types),
+                        new OfChild(4, true, false, true, false, Set.of(""), types),
                         b,
-                        new OfChild(4, false, false, true, false, types)));
+                        new OfChild(4, false, false, true, false, Set.of(""), types)));
         assertThat(evidence.ofQueue(QUEUE, all))
                 .isEqualTo(Map.of(
                         a,
                         new OfQueue(Set.of(instanceNo), Set.of(), types),
                         b,
                         new OfQueue(Set.of(), Set.of(), types)));
+    }
+
+    @Test
+    void the_evidence_covers_the_filter_of_an_earlier_attachment_also_after_a_rename() {
+        ErasureEvidence evidence =
+                store.extension(ErasureEvidence.class).orElseGet(() -> abort("the store keeps no evidence"));
+        long a = read(assets(0)).get(0).entityNo();
+        String kind = child("search").kind();
+        String filter = "\"narrow\"";
+        store.attachments().detach("search");
+        store.attachments()
+                .attach(new Declaration.Child(
+                        "search", "assets", kind, null, Duration.ZERO, filter, false, "00000000000000e2"));
+        store.attachments()
+                .attach(new Declaration.Child(
+                        "late", "assets", kind, null, Duration.ZERO, filter, false, "00000000000000e3"));
+        store.attachments().rename("search", "index");
+        store.attachments().rename("late", "unchanged");
+        erasures.erase(List.of(A));
+
+        assertThat(Stream.of("index", "unchanged")
+                        .map(name -> store.leases()
+                                .survey()
+                                .layout()
+                                .attachment(name)
+                                .orElseThrow())
+                        .flatMap(child -> evidence.ofChild(child, List.of(a)).values().stream()))
+                .extracting(OfChild::hadOtherFilter, OfChild::filters)
+                .containsExactly(tuple(true, Set.of("", filter)), tuple(false, Set.of(filter)));
     }
 
     /** Its worker runs until the node notices, and would pass every tombstone that has no evidence. */

@@ -49,7 +49,8 @@ final class ErasureEvidenceReader {
                 received,
                 unrecorded,
                 child.no() <= erasure.lastAttachment(),
-                false,
+                isOlder && database.layout.filters.hadOtherFilter(child.declared()),
+                database.layout.filters.all(child.declared()),
                 types(entity, erasure));
     }
 

@@ -19,6 +19,11 @@ final class FilterHistoryTable {
     private static final FilterHistory UNFILTERED = new FilterHistory("", List.of(), Set.of());
 
     private final Map<String, FilterHistory> histories = new TreeMap<>();
+    /** Every filter that a child has had. A derived store outlives its attachment. */
+    private final Map<String, Set<String>> everStored = new TreeMap<>();
+    /** The filters that a child had before it was last attached. */
+    private final Map<String, Set<String>> earlier = new TreeMap<>();
+
     private final UndoLog undoLog;
 
     FilterHistoryTable(UndoLog undoLog) {
@@ -35,13 +40,40 @@ final class FilterHistoryTable {
         return current.isEmpty() ? null : current;
     }
 
+    /** Returns a child's current filter and those in its history. */
+    Set<String> all(String child) {
+        Set<String> all = new HashSet<>(of(child).filters());
+        all.add(of(child).current());
+        return all;
+    }
+
+    /** Returns whether an earlier attachment had a filter other than the current one. */
+    boolean hadOtherFilter(String child) {
+        return earlier.getOrDefault(child, Set.of()).stream()
+                .anyMatch(filter -> !filter.equals(of(child).current()));
+    }
+
+    private void put(String child, FilterHistory history) {
+        undoLog.put(histories, child, history);
+        add(everStored, child, Set.of(history.current()));
+    }
+
+    private void add(Map<String, Set<String>> table, String child, Set<String> filters) {
+        Set<String> union = new HashSet<>(table.getOrDefault(child, Set.of()));
+        if (union.addAll(filters)) {
+            undoLog.put(table, child, union);
+        }
+    }
+
     /** Stores the filter of a new child. */
     void begin(String child, @Nullable String filter) {
-        undoLog.put(histories, child, new FilterHistory(Objects.requireNonNullElse(filter, ""), List.of(), Set.of()));
+        add(earlier, child, everStored.getOrDefault(child, Set.of()));
+        put(child, new FilterHistory(Objects.requireNonNullElse(filter, ""), List.of(), Set.of()));
     }
 
     /** Stores the filter of a reattached child, and drops the notes. */
     void reattach(String child, @Nullable String filter) {
+        add(earlier, child, everStored.getOrDefault(child, Set.of()));
         declare(child, filter);
         undoLog.put(
                 histories,
@@ -58,12 +90,14 @@ final class FilterHistoryTable {
                     .distinct()
                     .toList();
             List<String> kept = all.subList(Math.max(0, all.size() - FilterHistories.LENGTH), all.size());
-            undoLog.put(histories, child, new FilterHistory(text, kept, before.notes()));
+            put(child, new FilterHistory(text, kept, before.notes()));
         }
     }
 
     void rename(String child, String newName) {
-        undoLog.put(histories, newName, of(child));
+        add(earlier, newName, earlier.getOrDefault(child, Set.of()));
+        add(everStored, newName, everStored.getOrDefault(child, Set.of()));
+        put(newName, of(child));
     }
 
     /** Returns the histories of those children whose filter has changed. */
@@ -79,6 +113,6 @@ final class FilterHistoryTable {
         notes.removeAll(removed);
         notes.addAll(added);
         String current = before.current().equals(replaced) ? replacement : before.current();
-        undoLog.put(histories, child, new FilterHistory(current, before.filters(), Set.copyOf(notes)));
+        put(child, new FilterHistory(current, before.filters(), Set.copyOf(notes)));
     }
 }

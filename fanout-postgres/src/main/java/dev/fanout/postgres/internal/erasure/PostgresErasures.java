@@ -162,6 +162,7 @@ public final class PostgresErasures implements Erasures, ErasureEvidence {
                         row.getBoolean(6),
                         row.getBoolean(7),
                         row.getBoolean(8),
+                        Set.of((String[]) row.getArray(9).getArray()),
                         types(row)));
     }
 

@@ -1,8 +1,8 @@
 -- Reads whether a child may hold data of erased entities.
 -- Parameters: 1 attachment · 2 entity numbers (bigint[])
 -- Returns for each entity: its number, the erased event types, whether they are complete, the erased version, whether the child
---   received it, whether it may have without a record, whether the attachment is older than the erasure, and whether an
---   earlier attachment with another filter may have received it.
+--   received it, whether it may have without a record, whether the attachment is older than the erasure, whether an
+--   earlier attachment with another filter may have received it, and the child's stored filter and filter history ('' for none).
 -- Reads: attachment, stream, rebuild, child_filter (small); cursor, one probe per partition; erasure, entity and erased_type by primary
 --   key; gate and parked_entity, one probe per entity and attachment · Locks: nothing
 -- A history window removes gates, so an entity with expired events may have been received without a record.
@@ -28,7 +28,14 @@ with recursive child as materialized (
                                             where k.attachment = c.no and k.partition = p.partition order by k.step desc limit 1) k
                        where s.no = c.stream and k.discarded > 0) as has_gaps,
            exists (select from ${schema}.child_filter k
-                    where k.child = c.child and k.attachment < c.no and k.digest <> ${schema}.filter_digest(c.declared)) as had_other_filter
+                    where k.attachment < c.no and k.digest <> ${schema}.filter_digest(c.declared)
+                      and (k.child = c.child
+                           or exists (select from ${schema}.attachment former
+                                       where former.child = k.child and former.no <> k.attachment
+                                         and former.declared ->> 'renamedTo' = c.child))) as had_other_filter,
+           array(select distinct pg_catalog.jsonb_array_elements_text(
+                            coalesce(a.declared -> 'filters', '[]') || pg_catalog.jsonb_build_array(coalesce(a.declared ->> 'filter', '')))
+                   from ${schema}.attachment a where a.child = pg_catalog.split_part(c.child, '@', 1)) as filters
       from (select) one left join child c on true
 )
 select r.entity_no, array(select t.event_type from ${schema}.erased_type t where t.entity_type = e.type), r.types_recorded, r.version,
@@ -37,7 +44,7 @@ select r.entity_no, array(select t.event_type from ${schema}.erased_type t where
                    or exists (select from ${schema}.parked_entity p where p.attachment = a.no and p.entity_no = r.entity_no offset 0)),
        f.has_gaps or r.entity_no <= f.last_entity or ${schema}.expired_streams(r.entity_no, e.type) <> '{}'
            or exists (select from ${schema}.gate g where g.attachment = f.serving[1] and g.entity_no = r.entity_no offset 0),
-       f.attached_at < r.erased_at, f.had_other_filter and r.entity_no <= f.last_entity
+       f.attached_at < r.erased_at, f.had_other_filter and r.entity_no <= f.last_entity, f.filters
   from facts f
  cross join pg_catalog.unnest(?::bigint[]) n (entity_no)
  cross join lateral (select o.* from ${schema}.erasure o where o.entity_no = n.entity_no limit 1) r

@@ -186,7 +186,12 @@ final class Removals {
                             + byEntity(
                                     side,
                                     all -> evidence.ofChild(child, all),
-                                    one -> List.of(one.received(), exact && one.unrecorded(), one.attachedBefore())));
+                                    one -> List.of(
+                                            one.received(),
+                                            exact && one.unrecorded(),
+                                            one.attachedBefore(),
+                                            one.hadOtherFilter(),
+                                            new TreeSet<>(one.filters()))));
                 }
             }
             return String.join("\n", lines);
