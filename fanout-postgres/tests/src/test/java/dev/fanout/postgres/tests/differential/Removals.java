@@ -23,6 +23,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Prunes by policy and erases. These operations end a sequence: an erasure would wait for open transactions, and its
@@ -153,6 +154,12 @@ final class Removals {
     }
 
     record Erase(EntityRef entity) implements Operation {
+        /** A transaction that was waiting when the sequence ended it is still open, and the erasure would wait for ever. */
+        @Override
+        public boolean isSkipped(Side<?> side) {
+            return IntStream.range(0, World.SLOTS).anyMatch(no -> side.slot(no).isOpen());
+        }
+
         @Override
         public <T> String on(Side<T> side) {
             Erasures erasures = side.store.erasures();
