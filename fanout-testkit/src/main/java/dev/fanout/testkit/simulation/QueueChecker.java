@@ -135,10 +135,19 @@ final class QueueChecker {
                     && before.log().partition() >= queue.firstPartition()
                     && !queue.completed().contains(item)
                     && !sameBatch.contains(item)
-                    && !isDead(claims, claim.line(), item)) {
+                    && !isDead(claims, claim.line(), item)
+                    && !wasSkippedByReattachment(before)) {
                 violated(queue, "received v" + claim.version() + " before " + before);
             }
         }
+    }
+
+    /** A queue that is attached again starts after the remaining records of a partition set that has ended. */
+    private boolean wasSkippedByReattachment(Entry entry) {
+        return entry.log().partition() < model.logModel.firstUnended(model.logModel.streamNo(Child.ASSETS))
+                && model.attachmentsSince(Child.QUEUE.name(), 0).stream()
+                        .map(attachment -> attachment.partitionOf(entry))
+                        .anyMatch(partition -> partition != null && entry.position() < partition.startPosition);
     }
 
     private static boolean isDead(Claims claims, long queue, ItemVersion item) {
