@@ -5,6 +5,11 @@ import dev.fanout.Applied;
 import dev.fanout.Fanout;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.documents.internal.await.ChangeWaiter;
+import dev.fanout.documents.internal.runtime.OpenDefinition;
+import dev.fanout.documents.internal.runtime.RefreshQueue;
+import dev.fanout.documents.internal.sql.Failures;
+import dev.fanout.documents.internal.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -48,9 +53,9 @@ public final class DocumentStream {
             long heldDeletions,
             long failing) {}
 
-    private final Context context;
+    private final OpenDefinition context;
 
-    DocumentStream(Context context) {
+    DocumentStream(OpenDefinition context) {
         this.context = context;
     }
 
@@ -229,13 +234,14 @@ public final class DocumentStream {
         return "documents " + name();
     }
 
-    private Waiter waiter(String child, Duration timeout) {
-        return new Waiter(context, Objects.requireNonNull(child, "child"), Objects.requireNonNull(timeout, "timeout"));
+    private ChangeWaiter waiter(String child, Duration timeout) {
+        return new ChangeWaiter(
+                context, Objects.requireNonNull(child, "child"), Objects.requireNonNull(timeout, "timeout"));
     }
 
     private void request(@Nullable List<String> ids, @Nullable String condition, boolean force) {
         context.call(tx -> {
-            new Jobs(context, tx).request(ids, condition, force);
+            new RefreshQueue(context, tx).request(ids, condition, force);
             return true;
         });
     }

@@ -8,6 +8,19 @@ import dev.fanout.FanoutException;
 import dev.fanout.HistoryPolicy;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
+import dev.fanout.documents.internal.analysis.DefinitionAnalyzer;
+import dev.fanout.documents.internal.audit.DeclaredAuditSource;
+import dev.fanout.documents.internal.audit.ShadowAuditSource;
+import dev.fanout.documents.internal.capture.TriggerScript;
+import dev.fanout.documents.internal.definition.Definition;
+import dev.fanout.documents.internal.monitor.DefinitionMonitor;
+import dev.fanout.documents.internal.refresh.Refresher;
+import dev.fanout.documents.internal.resolve.ChangeProjection;
+import dev.fanout.documents.internal.resolve.ChangeResolver;
+import dev.fanout.documents.internal.resolve.EventProjection;
+import dev.fanout.documents.internal.runtime.OpenDefinition;
+import dev.fanout.documents.internal.sql.Keys;
+import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.postgres.SqlFailedException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -142,7 +155,7 @@ public final class Documents {
      */
     public Documents loader(String ids, Loader loader) {
         Objects.requireNonNull(loader, "loader");
-        return query(ids).with(copy -> copy.loader = loader);
+        return query(ids).with(copy -> copy.loader = loader::load);
     }
 
     /**
@@ -348,8 +361,10 @@ public final class Documents {
         try (Connection tx = dataSource.getConnection()) {
             tx.setAutoCommit(false);
             try {
-                return new Analyzer(definition, new Sql(definition.schema), tx)
-                        .analyze().triggers().stream().map(Triggers::script).collect(Collectors.joining("\n"));
+                return new DefinitionAnalyzer(definition, new Sql(definition.schema), tx)
+                        .analyze().triggers().stream()
+                                .map(TriggerScript::script)
+                                .collect(Collectors.joining("\n"));
             } finally {
                 tx.rollback();
             }
@@ -369,7 +384,7 @@ public final class Documents {
      */
     public AuditSource auditSource(DataSource dataSource) {
         definition.requireSource();
-        return new ShadowSource(definition, Objects.requireNonNull(dataSource, "dataSource"));
+        return new ShadowAuditSource(definition, Objects.requireNonNull(dataSource, "dataSource"));
     }
 
     /**
@@ -382,17 +397,18 @@ public final class Documents {
      */
     public DocumentStream declare(FanoutBuilder<Connection> builder) {
         definition.requireComplete();
-        Context context = new Context(definition);
-        Resolver resolver = new Resolver(context);
+        OpenDefinition context = new OpenDefinition(definition);
+        ChangeResolver resolver = new ChangeResolver(context);
         UnaryOperator<StreamSpec> temporary =
                 s -> s.retention(CHANGES_RETENTION).history(HistoryPolicy.window(CHANGES_RETENTION));
         builder.stream(name(), s -> definition.stream.apply(s.entities(name()).history(HistoryPolicy.latest())));
-        builder.auditSource(name(), new DocumentSource(context));
+        builder.auditSource(name(), new DeclaredAuditSource(context));
         builder.stream(definition.changesStream(), temporary);
         builder.stream(definition.refreshesStream(), temporary);
         builder.child(
                 definition.resolverChild(),
-                c -> c.of(definition.changesStream()).projection(new ChangeProjection(resolver, new Monitor(context))));
+                c -> c.of(definition.changesStream())
+                        .projection(new ChangeProjection(resolver, new DefinitionMonitor(context))));
         builder.child(
                 definition.refresherChild(),
                 c -> c.of(definition.refreshesStream()).projection(new Refresher(context)));

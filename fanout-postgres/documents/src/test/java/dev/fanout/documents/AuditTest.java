@@ -8,6 +8,7 @@ import dev.fanout.AuditedStore;
 import dev.fanout.Audits;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
+import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.postgres.AuditQuery;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;

@@ -13,6 +13,7 @@ import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Rebuild;
+import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.postgres.AuditQuery;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;

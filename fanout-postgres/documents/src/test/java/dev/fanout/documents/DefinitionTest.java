@@ -7,6 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.fanout.Fanout;
 import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
+import dev.fanout.documents.internal.analysis.DefinitionAnalyzer;
+import dev.fanout.documents.internal.definition.Definition;
+import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -126,7 +129,7 @@ class DefinitionTest {
             tx.setAutoCommit(false);
             Definition definition = new Definition("product");
             definition.query = query;
-            return new Analyzer(definition, new Sql("fanout"), tx)
+            return new DefinitionAnalyzer(definition, new Sql("fanout"), tx)
                     .analyze().warnings().stream().map(Status.Problem::kind).toList();
         }
     }
@@ -153,7 +156,7 @@ class DefinitionTest {
             Sql.script(tx, "set local role pg_monitor");
             Definition definition = new Definition("product");
             definition.view = "product_search";
-            assertThatThrownBy(() -> new Analyzer(definition, new Sql("fanout"), tx).analyze())
+            assertThatThrownBy(() -> new DefinitionAnalyzer(definition, new Sql("fanout"), tx).analyze())
                     .hasMessageContaining("permission denied for view product_search")
                     .hasMessageContaining("grant");
         }

@@ -13,6 +13,7 @@ import dev.fanout.FanoutBuilder;
 import dev.fanout.Outcome;
 import dev.fanout.Status;
 import dev.fanout.TransactionalProjection;
+import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;

@@ -4,6 +4,7 @@ package dev.fanout.documents;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Append;
+import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.util.List;

@@ -207,6 +207,21 @@ class ArchitectureTest {
             "admin");
 
     @ArchTest
+    static final ArchRule documents_packages_use_earlier_packages_only = ordered(
+            "dev.fanout.documents.internal",
+            "sql",
+            "definition",
+            "capture",
+            "analysis",
+            "runtime",
+            "load",
+            "monitor",
+            "refresh",
+            "resolve",
+            "await",
+            "audit");
+
+    @ArchTest
     static final ArchRule store_packages_use_earlier_packages_only = ordered(
             "dev.fanout.postgres.internal",
             "jdbc",

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.analysis;
+
+import dev.fanout.Status;
+import dev.fanout.documents.internal.capture.TriggerScript;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A definition that was checked against the catalogs, and the SQL that follows from it.
+ *
+ * @param source the view or query
+ * @param dependencies the ways from a change to its documents, by the event type that triggers give the change
+ * @param fingerprint changes with anything that can change the documents or the dependencies
+ * @param relations the names of the views and tables, for the stamp
+ * @param functions the oids of the functions, for the stamp
+ * @param stamp the state of those objects in the catalogs
+ */
+public record AnalyzedDefinition(
+        DocumentQuery source,
+        Map<String, Dependency> dependencies,
+        List<TriggerScript> triggers,
+        String fingerprint,
+        List<Status.Problem> warnings,
+        List<String> relations,
+        List<Long> functions,
+        String stamp) {}

@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.analysis;
+
+import dev.fanout.FanoutException;
+import dev.fanout.documents.internal.capture.TriggerScript;
+import dev.fanout.documents.internal.sql.Column;
+import dev.fanout.documents.internal.sql.Sql;
+import java.sql.Connection;
+import java.sql.ParameterMetaData;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.sql.Types;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** Reads what the database knows about tables and queries. Needs a transaction, and leaves it unchanged. */
+public final class CatalogReader {
+
+    /** A table or view. {@code kind} is its {@code relkind}. */
+    public record Relation(long oid, String schema, String name, String kind, boolean byRow) {
+
+        String qualified() {
+            return Sql.quote(schema) + "." + Sql.quote(name);
+        }
+    }
+
+    /**
+     * Something that a view reads.
+     *
+     * @param kind a {@code relkind}, {@code function}, or {@code immutable} for a function that cannot read tables
+     * @param body the text of a view or function
+     */
+    public record Read(long oid, String kind, String name, String body, List<String> columns) {
+
+        boolean isRelation() {
+            return kind.length() == 1;
+        }
+
+        boolean holdsRows() {
+            return isRelation() && "rpmf".contains(kind);
+        }
+    }
+
+    /** Reads something about a view. */
+    @FunctionalInterface
+    public interface Examination<R> {
+        R of(Relation view) throws SQLException;
+    }
+
+    private static final String TEMPORARY_VIEW = "pg_temp.fanout_documents";
+
+    private final Sql sql;
+    private final Connection tx;
+
+    public CatalogReader(Sql sql, Connection tx) {
+        this.sql = sql;
+        this.tx = tx;
+    }
+
+    public Optional<Relation> relation(String name) throws SQLException {
+        // PostgreSQL 15 fails on a name that is not valid SQL, such as one with a space.
+        String parsed = name.matches("(\"([^\"]|\"\")+\"|[^\\s\".]+)(\\.(\"([^\"]|\"\")+\"|[^\\s\".]+))?")
+                ? name
+                : Sql.quote(name);
+        return Sql.query(
+                        tx,
+                        sql.get("find-relation"),
+                        row -> new Relation(
+                                row.getLong(1),
+                                row.getString(2),
+                                row.getString(3),
+                                row.getString(4),
+                                row.getBoolean(5)),
+                        parsed,
+                        name)
+                .stream()
+                .findFirst();
+    }
+
+    public List<Column> columns(Relation relation) throws SQLException {
+        return Sql.query(
+                tx,
+                sql.get("read-columns"),
+                row -> new Column(row.getString(1), row.getString(2), row.getString(3)),
+                relation.oid());
+    }
+
+    /** Finds a column by its exact name, or else by its name in SQL syntax. */
+    public static Optional<Column> find(List<Column> columns, String name) {
+        String parsed = name.matches("\".+\"")
+                ? name.substring(1, name.length() - 1).replace("\"\"", "\"")
+                : name.toLowerCase(Locale.ROOT);
+        return columns.stream()
+                .filter(column -> column.name().equals(name))
+                .findFirst()
+                .or(() -> columns.stream()
+                        .filter(column -> column.name().equals(parsed))
+                        .findFirst());
+    }
+
+    public static String names(List<Column> columns) {
+        return FanoutException.oneLine(columns.stream().map(Column::name).collect(Collectors.joining(", ")));
+    }
+
+    /** Returns for each parameter whether the server expects an array. */
+    public List<Boolean> parameters(String from) throws SQLException {
+        try (PreparedStatement statement = tx.prepareStatement("select from " + from + " d")) {
+            ParameterMetaData parameters = statement.getParameterMetaData();
+            List<Boolean> arrays = new ArrayList<>();
+            for (int i = 1; i <= parameters.getParameterCount(); i++) {
+                arrays.add(parameters.getParameterType(i) == Types.ARRAY);
+            }
+            return arrays;
+        }
+    }
+
+    /** Returns the columns of a FROM item. Runs it without reading a row, which checks the role's rights. */
+    public List<Column> columns(String from, int parameters) throws SQLException {
+        List<String> names = new ArrayList<>();
+        try (PreparedStatement statement = tx.prepareStatement("select * from " + from + " d limit 0")) {
+            Sql.bind(statement, emptyArrays(parameters));
+            try (ResultSet rows = statement.executeQuery()) {
+                for (int i = 1; i <= rows.getMetaData().getColumnCount(); i++) {
+                    names.add(rows.getMetaData().getColumnLabel(i));
+                }
+            }
+        }
+        if (names.isEmpty()) {
+            return List.of();
+        }
+        String aliases = aliases(names.size(), "c%s");
+        return Sql.query(
+                tx,
+                "select u.n, format_type(t.oid, -1), t.typcategory::text from (select) one left join (select * from "
+                        + from + " d limit 0) d (" + aliases + ") on true cross join unnest(array["
+                        + aliases(names.size(), "pg_typeof(d.c%s)::oid")
+                        + "]) with ordinality u (type, n) join pg_catalog.pg_type t on t.oid = u.type order by u.n",
+                row -> new Column(names.get(row.getInt(1) - 1), row.getString(2), row.getString(3)),
+                emptyArrays(parameters));
+    }
+
+    public static String aliases(int count, String format) {
+        return IntStream.range(0, count).mapToObj(format::formatted).collect(Collectors.joining(", "));
+    }
+
+    public List<Read> reads(Relation view) throws SQLException {
+        return Sql.query(
+                tx,
+                sql.get("read-dependencies"),
+                row -> new Read(
+                        row.getLong(1),
+                        row.getString(2),
+                        row.getString(3),
+                        row.getString(4),
+                        Sql.strings(row, "columns")),
+                view.oid());
+    }
+
+    /** Examines a query as a temporary view, because only for a view does PostgreSQL record what it reads. */
+    public <R> R asView(String query, Examination<R> examination) throws SQLException {
+        Savepoint before = tx.setSavepoint();
+        Sql.script(tx, "create view " + TEMPORARY_VIEW + " as " + Sql.subquery(query));
+        R result = examination.of(relation(TEMPORARY_VIEW).orElseThrow());
+        tx.rollback(before);
+        return result;
+    }
+
+    /** Returns the parsed query of a view, or nothing for another kind of relation. */
+    List<QueryTree> tree(String oid) throws SQLException {
+        return Sql.query(tx, sql.get("read-tree"), row -> QueryTree.parse(row.getString(1)), oid);
+    }
+
+    public Set<String> equalityOperators() throws SQLException {
+        return Set.copyOf(Sql.texts(tx, "select oid::text from pg_catalog.pg_operator where oprname = '='"));
+    }
+
+    /** Returns the tables that a query reads completely, even when the planner is told to prefer any index. */
+    public List<String> scans(String query, int parameters) throws SQLException {
+        Savepoint before = tx.setSavepoint();
+        Sql.script(
+                tx,
+                "set local enable_seqscan = off; set local enable_hashjoin = off; set local enable_mergejoin = off");
+        String plan = Sql.texts(tx, "explain (format json) " + query, emptyArrays(parameters))
+                .get(0);
+        tx.rollback(before);
+        return Sql.texts(tx, sql.get("find-scans"), plan);
+    }
+
+    /** Returns what is wrong with a table's triggers. */
+    public Optional<String> fault(TriggerScript triggers) throws SQLException {
+        return Optional.ofNullable(Sql.texts(
+                        tx,
+                        sql.get("read-trigger-fault"),
+                        triggers.schema(),
+                        triggers.table(),
+                        triggers.function(),
+                        triggers.marker(),
+                        triggers.count())
+                .get(0));
+    }
+
+    public String stamp(List<String> relations, List<Long> functions) throws SQLException {
+        return Sql.texts(tx, sql.get("read-catalog-stamp"), relations, functions)
+                .get(0);
+    }
+
+    private static Object[] emptyArrays(int count) {
+        return Collections.nCopies(count, List.of()).toArray();
+    }
+}

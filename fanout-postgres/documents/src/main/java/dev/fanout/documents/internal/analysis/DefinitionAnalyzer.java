@@ -1,0 +1,345 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.analysis;
+
+import static dev.fanout.FanoutException.oneLine;
+
+import dev.fanout.StartRefusedException;
+import dev.fanout.Status;
+import dev.fanout.documents.internal.analysis.CatalogReader.Read;
+import dev.fanout.documents.internal.analysis.CatalogReader.Relation;
+import dev.fanout.documents.internal.capture.TriggerScript;
+import dev.fanout.documents.internal.definition.Definition;
+import dev.fanout.documents.internal.sql.Column;
+import dev.fanout.documents.internal.sql.Failures;
+import dev.fanout.documents.internal.sql.Keys;
+import dev.fanout.documents.internal.sql.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Checks a definition against the database, and derives its {@link AnalyzedDefinition}. Used once. */
+public final class DefinitionAnalyzer {
+
+    private final Definition definition;
+    private final Sql sql;
+    private final CatalogReader catalog;
+    private final Map<String, Dependency> dependencies = new TreeMap<>();
+    private final Map<Relation, Map<String, List<Column>>> watched = new LinkedHashMap<>();
+    private final Set<String> unindexed = new TreeSet<>();
+    private final Set<String> doubtfulClauses = new TreeSet<>();
+
+    /** The part of the definition that is being checked, for error messages. */
+    private String subject = "the query";
+
+    public DefinitionAnalyzer(Definition definition, Sql sql, Connection tx) {
+        this.definition = definition;
+        this.sql = sql;
+        this.catalog = new CatalogReader(sql, tx);
+    }
+
+    /** Returns the plan, or throws {@link StartRefusedException} with the first fault. */
+    public AnalyzedDefinition analyze() throws SQLException {
+        try {
+            return plan();
+        } catch (SQLException e) {
+            if (Failures.isTransient(e)) {
+                throw e;
+            }
+            String remedy = "42501".equals(e.getSQLState()) ? "grant that privilege to the role" : "correct it";
+            throw new StartRefusedException(
+                    "documents " + definition.name + ": " + subject + " fails: " + Failures.describe(e) + "; " + remedy,
+                    e);
+        }
+    }
+
+    /** Checks only the columns of the view or query, which is all that reading documents needs. */
+    public DocumentQuery source() throws SQLException {
+        if (definition.view == null) {
+            return source(Sql.subquery(Sql.withoutParameters(Objects.requireNonNull(definition.query))));
+        }
+        subject = "view " + oneLine(definition.view);
+        return source(relation("view", definition.view).qualified());
+    }
+
+    private AnalyzedDefinition plan() throws SQLException {
+        DocumentQuery source;
+        List<Read> reads;
+        if (definition.view != null) {
+            subject = "view " + oneLine(definition.view);
+            Relation view = relation("view", definition.view);
+            source = source(view.qualified());
+            requireIndependent(view, source);
+            reads = catalog.reads(view);
+        } else {
+            String query = Objects.requireNonNull(definition.query);
+            source = source(Sql.subquery(Sql.withoutParameters(query)));
+            reads = catalog.asView(query, view -> {
+                requireIndependent(view, source);
+                return catalog.reads(view).stream()
+                        .filter(read -> !read.isRelation() || read.oid() != view.oid())
+                        .toList();
+            });
+        }
+        for (Definition.Table table : definition.tables) {
+            watch(table, source);
+        }
+        for (Definition.Events events : definition.events) {
+            add(definition.eventChild(events), "stream " + events.stream(), events.lookup(), 1, source);
+        }
+        requireWatched(reads);
+
+        List<TriggerScript> triggers = triggers(reads);
+        Set<String> relations = new TreeSet<>();
+        reads.stream().filter(Read::isRelation).forEach(read -> relations.add(read.name()));
+        watched.keySet().forEach(table -> relations.add(table.qualified()));
+        List<Long> functions =
+                reads.stream().filter(read -> !read.isRelation()).map(Read::oid).toList();
+        return new AnalyzedDefinition(
+                source,
+                Map.copyOf(dependencies),
+                triggers,
+                fingerprint(source, reads),
+                warnings(reads),
+                List.copyOf(relations),
+                functions,
+                catalog.stamp(List.copyOf(relations), functions));
+    }
+
+    private DocumentQuery source(String from) throws SQLException {
+        List<Column> columns = catalog.columns(from, 0);
+        List<Column> id = new ArrayList<>();
+        for (String name : definition.idColumns) {
+            id.add(column(columns, name, subject, "select it, or call idColumns(..)"));
+        }
+        if (definition.loader == null) {
+            Column document = column(columns, "document", subject, "select the JSON under that name");
+            if (!document.type().matches("jsonb?")) {
+                throw definition.refused("column document of " + subject + " has the type " + oneLine(document.type())
+                        + "; build it with jsonb_build_object, or cast it to jsonb");
+            }
+        }
+        return new DocumentQuery(
+                from, id, CatalogReader.find(columns, "tenant").isPresent(), definition.loader == null);
+    }
+
+    private void requireIndependent(Relation view, DocumentQuery source) throws SQLException {
+        CrossDocumentCheck.Findings findings = CrossDocumentCheck.check(catalog, view, source.id());
+        if (!findings.faults().isEmpty()) {
+            throw definition.refused(subject + " uses " + String.join(", and ", findings.faults())
+                    + ", so a document depends on the rows of other documents and would miss their changes;"
+                    + " remove the clause, or confine it to one id with PARTITION BY or a correlated subquery");
+        }
+        doubtfulClauses.addAll(findings.doubts());
+    }
+
+    private void watch(Definition.Table table, DocumentQuery source) throws SQLException {
+        String what = "table " + oneLine(table.name());
+        subject = what;
+        Relation relation = relation("table", table.name());
+        if (!relation.kind().matches("[rp]")) {
+            throw definition.refused(oneLine(table.name()) + " is not a table, so it cannot have triggers;"
+                    + " watch the tables that it reads, or name it in unwatched(..)");
+        }
+        List<Column> columns = catalog.columns(relation);
+        List<Column> key = table.columns().stream()
+                .map(name -> column(columns, name, what, "correct the name"))
+                .toList();
+        if (table.lookup() == null) {
+            requireIdTypes(key, source, what, "select the key unchanged as the id, or add a lookup");
+        }
+        String name = Keys.name(relation.name(), relation.qualified() + CatalogReader.names(key) + table.lookup());
+        watched.computeIfAbsent(relation, unused -> new TreeMap<>()).put(name, key);
+        add(name, what, table.lookup(), key.size(), source);
+    }
+
+    private void add(String name, String owner, @Nullable String lookup, int width, DocumentQuery source)
+            throws SQLException {
+        if (lookup == null) {
+            dependencies.put(name, Dependency.DIRECT);
+            return;
+        }
+        subject = "the lookup of " + owner;
+        String from = Sql.subquery(lookup);
+        List<Boolean> arrays = catalog.parameters(from);
+        if (arrays.contains(false)) {
+            throw definition.refused(subject + " uses ? as a single value, but it is an array of keys;"
+                    + " write = any(?), as in: where brand_id = any(?)");
+        }
+        int parameters = arrays.size();
+        if (parameters == 0 || parameters % width != 0) {
+            throw definition.refused(subject + " has " + parameters + " parameters; give it one array for each of the "
+                    + width + " key columns, as in: where brand_id = any(?)");
+        }
+        requireIdTypes(catalog.columns(from, parameters), source, subject, "select the ids of the affected documents");
+        int columns = source.id().size();
+        String id = Keys.expression(
+                IntStream.range(0, columns).mapToObj(i -> "l.c" + i).toList());
+        String query = "select " + id + " as id from " + from + " l (" + CatalogReader.aliases(columns, "c%s")
+                + ") where " + id + " is not null";
+        List<String> scans = catalog.scans("select * from " + from + " l", parameters);
+        if (!scans.isEmpty()) {
+            unindexed.add(subject + " reads all of " + oneLine(String.join(", ", scans)));
+        }
+        dependencies.put(name, new Dependency(name, query, width, parameters));
+    }
+
+    /** A key of another type would never match an id, and its changes would go unnoticed. */
+    private void requireIdTypes(List<Column> key, DocumentQuery source, String what, String remedy) {
+        if (!key.stream()
+                .map(Column::category)
+                .toList()
+                .equals(source.id().stream().map(Column::category).toList())) {
+            throw definition.refused(
+                    what + " gives " + types(key) + ", but the id is " + types(source.id()) + "; " + remedy);
+        }
+    }
+
+    private static String types(List<Column> columns) {
+        return oneLine(columns.stream()
+                .map(column -> column.name() + " " + column.type())
+                .toList()
+                .toString());
+    }
+
+    /** A definition that relies on events alone has no triggers to compare with. */
+    private void requireWatched(List<Read> reads) throws SQLException {
+        subject = "unwatched(..)";
+        Set<Long> covered = new HashSet<>();
+        watched.keySet().forEach(table -> covered.add(table.oid()));
+        for (String name : definition.unwatched) {
+            Optional<Relation> relation = catalog.relation(name);
+            relation.ifPresent(table -> covered.add(table.oid()));
+            if (relation.isEmpty() && reads.stream().noneMatch(read -> isFunction(read, name))) {
+                throw definition.refused("unwatched(..) names " + oneLine(name)
+                        + ", which is neither a table nor a function of the query; correct the name");
+            }
+        }
+        List<String> missing = reads.stream()
+                .filter(read -> read.holdsRows() && !covered.contains(read.oid()))
+                .map(Read::name)
+                .toList();
+        if (!missing.isEmpty() && !definition.tables.isEmpty()) {
+            throw definition.refused("the query reads " + oneLine(String.join(", ", missing))
+                    + ", whose changes would be missed; add table(..) for each, or unwatched(..) if it never changes");
+        }
+    }
+
+    private static boolean isFunction(Read read, String name) {
+        return !read.isRelation() && (name.equals(read.name()) || name.endsWith("." + read.name()));
+    }
+
+    /** A loader or a function may read any column, so all are watched unless the definition names them. */
+    private List<TriggerScript> triggers(List<Read> reads) throws SQLException {
+        subject = "columns(..)";
+        Map<Relation, List<String>> named = new HashMap<>();
+        for (Map.Entry<String, List<String>> entry : definition.columns.entrySet()) {
+            Relation table = relation("table", entry.getKey());
+            if (!watched.containsKey(table)) {
+                throw definition.refused(
+                        "columns(..) names " + oneLine(entry.getKey()) + "; also add table(..) for it");
+            }
+            List<Column> all = catalog.columns(table);
+            named.put(
+                    table,
+                    entry.getValue().stream()
+                            .map(name -> column(all, name, "table " + oneLine(entry.getKey()), "correct the name")
+                                    .name())
+                            .toList());
+        }
+        boolean opaque = definition.loader != null
+                || reads.stream().anyMatch(read -> read.kind().equals("function"));
+        List<TriggerScript> triggers = new ArrayList<>();
+        for (Map.Entry<Relation, Map<String, List<Column>>> entry : watched.entrySet()) {
+            Relation table = entry.getKey();
+            Optional<Read> read = reads.stream()
+                    .filter(each -> each.isRelation() && each.oid() == table.oid())
+                    .findFirst();
+            Set<String> columns = new TreeSet<>(read.map(Read::columns).orElse(List.of()));
+            if (named.containsKey(table)) {
+                columns.addAll(named.get(table));
+            } else if (opaque || read.isEmpty()) {
+                catalog.columns(table).forEach(column -> columns.add(column.name()));
+            }
+            triggers.add(new TriggerScript(
+                    definition.name,
+                    sql.schema(),
+                    table.schema(),
+                    table.name(),
+                    table.byRow(),
+                    entry.getValue(),
+                    List.copyOf(columns)));
+        }
+        return triggers;
+    }
+
+    private String fingerprint(DocumentQuery source, List<Read> reads) {
+        List<String> parts = new ArrayList<>(List.of(definition.revision, source.from(), types(source.id())));
+        reads.forEach(read -> parts.add(read.name() + read.body() + read.columns()));
+        dependencies.forEach((name, dependency) -> parts.add(name + dependency.lookup()));
+        return Keys.hash(String.join("\n", parts), 16);
+    }
+
+    private List<Status.Problem> warnings(List<Read> reads) {
+        List<Status.Problem> warnings = new ArrayList<>();
+        if (!unindexed.isEmpty()) {
+            warnings.add(warning(
+                    "document_lookup",
+                    String.join("; ", unindexed),
+                    "Create an index that starts with the column that the lookup searches or joins."));
+        }
+        if (!doubtfulClauses.isEmpty()) {
+            warnings.add(warning(
+                    "document_query",
+                    "a subquery uses " + String.join(", and ", doubtfulClauses)
+                            + ", so a document may depend on the rows of other documents",
+                    "Correlate the subquery with the document's row, or check that the lookups of its tables"
+                            + " select every document that a change can affect."));
+        }
+        List<String> functions = reads.stream()
+                .filter(read -> read.kind().equals("function"))
+                .filter(read -> definition.unwatched.stream().noneMatch(name -> isFunction(read, name)))
+                .map(Read::name)
+                .toList();
+        if (!functions.isEmpty() && !definition.tables.isEmpty()) {
+            warnings.add(warning(
+                    "document_function",
+                    "the query calls " + oneLine(String.join(", ", functions))
+                            + ", which may read tables that are not watched",
+                    "Add table(..) for each table that the function reads, and name the function in unwatched(..)."));
+        }
+        return warnings;
+    }
+
+    private Status.Problem warning(String kind, String cause, String remedy) {
+        return new Status.Problem(
+                kind,
+                definition.name,
+                Status.Severity.WARNING,
+                "Documents " + definition.name + ": " + cause + ".",
+                remedy);
+    }
+
+    private Relation relation(String kind, String name) throws SQLException {
+        return catalog.relation(name)
+                .orElseThrow(() -> definition.refused(kind + " " + oneLine(name)
+                        + " does not exist; create it first, or write the name as in SQL, with its schema and quotes"));
+    }
+
+    private Column column(List<Column> columns, String name, String owner, String remedy) {
+        return CatalogReader.find(columns, name)
+                .orElseThrow(() -> definition.refused(owner + " has no column " + oneLine(name) + ", only "
+                        + CatalogReader.names(columns) + "; " + remedy));
+    }
+}

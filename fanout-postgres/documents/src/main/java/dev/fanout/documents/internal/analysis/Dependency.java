@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.analysis;
+
+import dev.fanout.documents.internal.sql.Keys;
+import java.util.Collection;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The way from changed keys to ids.
+ *
+ * @param lookup a query of ids as text, or null if the keys are ids
+ * @param width the number of columns in a key
+ * @param parameters the number of the lookup's parameters
+ */
+public record Dependency(String name, @Nullable String lookup, int width, int parameters) {
+
+    /** The keys are ids. */
+    public static final Dependency DIRECT = new Dependency("", null, 1, 0);
+
+    public List<Object> arguments(Collection<String> keys) {
+        List<List<String>> columns = Keys.columns(keys, width);
+        return IntStream.range(0, parameters)
+                .<Object>mapToObj(i -> columns.get(i % width))
+                .toList();
+    }
+}

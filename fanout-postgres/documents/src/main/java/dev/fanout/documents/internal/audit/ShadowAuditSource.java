@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.audit;
+
+import dev.fanout.Audit;
+import dev.fanout.AuditSource;
+import dev.fanout.Codec;
+import dev.fanout.EntityRef;
+import dev.fanout.documents.internal.analysis.DefinitionAnalyzer;
+import dev.fanout.documents.internal.analysis.DocumentQuery;
+import dev.fanout.documents.internal.definition.Definition;
+import dev.fanout.documents.internal.load.DocumentReader;
+import dev.fanout.documents.internal.sql.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/** Gives an audit the documents of a definition that no engine declares. It needs no trigger, and writes nothing. */
+public final class ShadowAuditSource implements AuditSource {
+
+    /** What a call reads. */
+    @FunctionalInterface
+    private interface Read<R> {
+        R from(DocumentReader documents) throws Exception;
+    }
+
+    private final Definition definition;
+    private final DataSource dataSource;
+    private final Sql sql;
+    private volatile @Nullable DocumentQuery described;
+    private @Nullable Codec codec;
+
+    public ShadowAuditSource(Definition definition, DataSource dataSource) {
+        this.definition = definition;
+        this.dataSource = dataSource;
+        this.sql = new Sql(definition.schema);
+    }
+
+    @Override
+    public Audit.Page<Row> rows(@Nullable String position, int limit) throws Exception {
+        if (position == null) {
+            described = null;
+        }
+        return call(documents -> documents.page(position, limit));
+    }
+
+    @Override
+    public List<Row> read(List<EntityRef> entities) throws Exception {
+        return call(documents -> documents.read(entities));
+    }
+
+    @Override
+    public boolean isPayload() {
+        return true;
+    }
+
+    /** Created on first use, because an application with its own codec may lack Jackson. */
+    private synchronized Codec codec() {
+        if (codec == null) {
+            codec = Codec.defaultCodec();
+        }
+        return codec;
+    }
+
+    private <R> R call(Read<R> read) throws Exception {
+        try (Connection tx = dataSource.getConnection()) {
+            boolean autoCommit = tx.getAutoCommit();
+            tx.setAutoCommit(false);
+            try {
+                Sql.run(tx, sql.get("begin"), "60s");
+                DocumentQuery source = described;
+                if (source == null) {
+                    source = new DefinitionAnalyzer(definition, sql, tx).source();
+                    described = source;
+                }
+                return read.from(new DocumentReader(definition, source, this::codec, tx));
+            } catch (SQLException e) {
+                described = null;
+                throw e;
+            } finally {
+                if (!tx.isClosed()) {
+                    tx.rollback();
+                    tx.setAutoCommit(autoCommit);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.refresh;
+
+import dev.fanout.Event;
+import dev.fanout.Outcome;
+import dev.fanout.Projection;
+import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
+import dev.fanout.documents.internal.analysis.Dependency;
+import dev.fanout.documents.internal.definition.Definition;
+import dev.fanout.documents.internal.load.DocumentPublisher;
+import dev.fanout.documents.internal.monitor.DefinitionMonitor;
+import dev.fanout.documents.internal.runtime.OpenDefinition;
+import dev.fanout.documents.internal.runtime.RefreshQueue;
+import dev.fanout.documents.internal.runtime.RefreshQueue.Job;
+import dev.fanout.documents.internal.sql.Failures;
+import dev.fanout.documents.internal.sql.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Runs backfills, refreshes and large changes. Each step advances one job in one transaction, and appends an event that
+ * causes further steps. The engine thus supplies the thread, the lease and the retries, and jobs take turns.
+ *
+ * <p>The first step lists all ids with one query, whatever the shape of the view. Each further step publishes one page. A
+ * refresh that may be caused by a wrong query collects its deletions, and decides at the end whether they are too many.
+ */
+public final class Refresher implements Projection {
+
+    private static final int ALWAYS_DELETED = 10;
+
+    /** A delivery starts no further step after this time, so that it delays neither a shutdown nor a handover. */
+    private static final Duration LONGEST_RUN = Duration.ofMillis(250);
+
+    private record Page(long no, boolean deleting, List<String> ids) {}
+
+    private final OpenDefinition context;
+    private final Sql sql;
+    private final RefreshThrottle throttle;
+
+    public Refresher(OpenDefinition context) {
+        this.context = context;
+        this.sql = context.sql();
+        this.throttle = new RefreshThrottle(context);
+    }
+
+    @Override
+    public Outcome apply(Event event) {
+        return apply(List.of(event)).get(0);
+    }
+
+    @Override
+    public List<Outcome> apply(List<Event> batch) {
+        try {
+            if (throttle.awaitTurn()) {
+                takeSteps();
+            } else {
+                // The engine would report Outcome.retry as a failure, so a new event continues the wait.
+                context.call(tx -> {
+                    new RefreshQueue(context, tx).wake();
+                    return true;
+                });
+            }
+            return Collections.nCopies(batch.size(), Outcome.applied());
+        } catch (RuntimeException e) {
+            throw context.outage(e);
+        }
+    }
+
+    /** Continues without waiting for its own event, so that the relay publishes one page while the next is loaded. */
+    private void takeSteps() {
+        long end = System.nanoTime() + LONGEST_RUN.toNanos();
+        int loaded;
+        do {
+            long start = System.nanoTime();
+            AnalyzedDefinition plan = context.plan();
+            loaded = context.call(tx -> step(tx, plan));
+            throttle.stepped(start, loaded);
+        } while (loaded > 0 && System.nanoTime() - end < 0 && throttle.isTurn());
+    }
+
+    /** The jobs are in a table, so there is nothing to empty. */
+    @Override
+    public void reset() {}
+
+    /** The engine calls this periodically, which keeps this node's plan current. */
+    @Override
+    public Optional<String> storeId() {
+        DefinitionMonitor.announce(context);
+        return Optional.of("documents");
+    }
+
+    /** Returns the number of documents loaded. */
+    private int step(Connection tx, AnalyzedDefinition plan) throws Exception {
+        RefreshQueue jobs = new RefreshQueue(context, tx);
+        Optional<Job> next = jobs.next();
+        if (next.isEmpty()) {
+            return 0;
+        }
+        int loaded = 0;
+        if (next.get().state().equals("waiting")) {
+            start(tx, plan, next.get());
+        } else {
+            loaded = advance(tx, plan, next.get());
+        }
+        jobs.wake();
+        return loaded;
+    }
+
+    /** Runs without the definition's lock, so ordinary changes continue however long the query takes. */
+    private void start(Connection tx, AnalyzedDefinition plan, Job job) throws SQLException {
+        Savepoint before = tx.setSavepoint();
+        try {
+            List<Object> arguments = new ArrayList<>();
+            String ids = ids(tx, plan, job, arguments);
+            Definition definition = context.definition();
+            arguments.addAll(List.of(Math.min(definition.pageSize, definition.refreshRate), job.no(), job.no()));
+            Sql.run(tx, sql.get("start-job").replace("${ids}", ids), arguments.toArray());
+        } catch (SQLException e) {
+            tx.rollback(before);
+            Sql.run(tx, sql.get("fail-job"), Failures.describe(e), job.no());
+        }
+    }
+
+    /** Returns the query of a job's ids, and adds its arguments. */
+    private String ids(Connection tx, AnalyzedDefinition plan, Job job, List<Object> arguments) throws SQLException {
+        String condition = job.condition();
+        if (condition != null) {
+            return plan.source().ids(condition);
+        }
+        if (job.hasKeys()) {
+            Sql.run(tx, sql.get("merge-changes"), job.no());
+        }
+        if (!job.hasKeys()) {
+            Sql.run(tx, sql.get("merge-jobs"), context.name(), job.no(), job.no());
+        } else if (job.lookup() == null) {
+            arguments.add(job.no());
+            return sql.get("read-job-keys");
+        } else {
+            // Another version of the definition may have stored the job. Without its lookup, all documents are loaded.
+            Dependency dependency = plan.dependencies().get(job.lookup());
+            if (dependency != null && dependency.lookup() != null) {
+                arguments.addAll(dependency.arguments(Sql.texts(tx, sql.get("read-job-keys"), job.no())));
+                return "select distinct id from (" + dependency.lookup() + ") found order by 1";
+            }
+        }
+        arguments.add(context.name());
+        return "with present as materialized (" + plan.source().ids("true")
+                + ") select id from present union all (select id from " + sql.schema()
+                + ".document_id where definition = ? except select id from present)";
+    }
+
+    private int advance(Connection tx, AnalyzedDefinition plan, Job job) throws Exception {
+        context.lock(tx, plan);
+        List<Page> pages = Sql.query(
+                tx,
+                sql.get("take-page"),
+                row -> new Page(row.getLong(1), row.getBoolean(2), Sql.strings(row, "ids")),
+                job.no(),
+                job.confirmed());
+        if (pages.isEmpty()) {
+            finishOrHold(tx, job);
+            return 0;
+        }
+        Page page = pages.get(0);
+        DocumentPublisher publisher = new DocumentPublisher(context, plan, tx, job.force(), job.confirmed());
+        publisher.publish(page.ids());
+        if (!publisher.deferred().isEmpty()) {
+            Sql.run(tx, sql.get("defer-deletions"), job.no(), page.no(), publisher.deferred());
+        }
+        Sql.run(tx, sql.get("advance-job"), page.deleting() ? 0 : page.ids().size(), job.no());
+        return page.ids().size();
+    }
+
+    private void finishOrHold(Connection tx, Job job) throws SQLException {
+        record Counts(long deletions, long documents) {}
+        Counts counts = Sql.query(
+                        tx,
+                        sql.get("count-deletions"),
+                        row -> new Counts(row.getLong(1), row.getLong(2)),
+                        job.no(),
+                        context.name())
+                .get(0);
+        if (counts.deletions() == 0) {
+            Sql.run(tx, sql.get("finish-job"), job.no());
+            return;
+        }
+        boolean allowed = counts.deletions() <= context.definition().deletionLimit * (double) counts.documents()
+                || (counts.deletions() <= ALWAYS_DELETED && counts.deletions() < counts.documents());
+        Sql.run(tx, sql.get("decide-deletions"), counts.deletions(), allowed, job.no());
+    }
+}

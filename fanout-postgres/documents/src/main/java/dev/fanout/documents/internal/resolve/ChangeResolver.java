@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.resolve;
+
+import dev.fanout.Event;
+import dev.fanout.Outcome;
+import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
+import dev.fanout.documents.internal.analysis.Dependency;
+import dev.fanout.documents.internal.capture.TriggerScript;
+import dev.fanout.documents.internal.load.DocumentPublisher;
+import dev.fanout.documents.internal.runtime.OpenDefinition;
+import dev.fanout.documents.internal.runtime.RefreshQueue;
+import dev.fanout.documents.internal.sql.Failures;
+import dev.fanout.documents.internal.sql.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+
+/**
+ * Turns a batch of changes into ids, with one query per dependency, and publishes those documents. A change that affects
+ * more than a page becomes a refresh, so that later changes overtake it.
+ */
+public final class ChangeResolver {
+    /** The event type of a barrier. */
+    public static final String BARRIER = "barrier";
+
+    /** A change with more keys comes from a bulk statement. */
+    private static final int BULK_KEYS = 100;
+
+    private static final int MAX_BULK_KEYS = 50_000;
+
+    /** After this time, the rest of a batch becomes refreshes, which keeps a delivery within the handler timeout. */
+    private static final Duration LONGEST_DELIVERY = Duration.ofSeconds(2);
+
+    /** Keys that have changed. The dependency is an event type of {@link TriggerScript}, or the name of an event child. */
+    public record Change(String dependency, Collection<String> keys) {}
+
+    private final OpenDefinition context;
+
+    public ChangeResolver(OpenDefinition context) {
+        this.context = context;
+    }
+
+    /** Applies a batch in short transactions. An exception from the reader fails the batch. */
+    public List<Outcome> apply(List<Event> batch, Function<Event, Change> reader) {
+        long start = System.nanoTime();
+        for (int done = 0; done < batch.size(); ) {
+            boolean late = System.nanoTime() - start > LONGEST_DELIVERY.toNanos();
+            done += applySome(batch.subList(done, batch.size()), reader, late);
+        }
+        return Collections.nCopies(batch.size(), Outcome.applied());
+    }
+
+    /** Applies as many events as one transaction can take, and returns their number. */
+    private int applySome(List<Event> batch, Function<Event, Change> reader, boolean deferAll) {
+        List<Change> changes = new ArrayList<>();
+        int keys = 0;
+        int bulkKeys = 0;
+        while (changes.size() < batch.size() && keys < context.definition().pageSize && bulkKeys < MAX_BULK_KEYS) {
+            Change change = reader.apply(batch.get(changes.size()));
+            changes.add(change);
+            if (change.keys().size() > BULK_KEYS) {
+                bulkKeys += change.keys().size();
+            } else {
+                keys += change.keys().size();
+            }
+        }
+        int bulkLimit = bulkKeys > context.definition().pageSize ? BULK_KEYS : Integer.MAX_VALUE;
+        int deferAbove = deferAll ? 0 : bulkLimit;
+        try {
+            if (changes.stream().anyMatch(change -> !change.dependency().equals(ChangeResolver.BARRIER))) {
+                AnalyzedDefinition plan = context.plan();
+                context.call(tx -> resolve(tx, plan, changes, deferAbove));
+            }
+        } catch (RuntimeException e) {
+            throw context.outage(e);
+        }
+        return changes.size();
+    }
+
+    /**
+     * Ignores a change of an unknown dependency. Its trigger belongs to another version of the definition, and a refresh
+     * follows when that version takes the lock or the trigger is replaced.
+     */
+    private boolean resolve(Connection tx, AnalyzedDefinition plan, List<Change> changes, int deferAbove)
+            throws Exception {
+        Map<Dependency, Set<String>> now = new HashMap<>();
+        Map<Dependency, Set<String>> later = new HashMap<>();
+        for (Change change : changes) {
+            Dependency dependency = plan.dependencies().get(change.dependency());
+            if (dependency != null && !change.keys().isEmpty()) {
+                (change.keys().size() > deferAbove ? later : now)
+                        .computeIfAbsent(dependency, unused -> new LinkedHashSet<>())
+                        .addAll(change.keys());
+            }
+        }
+        RefreshQueue jobs = new RefreshQueue(context, tx);
+        Set<String> ids = new LinkedHashSet<>();
+        for (Map.Entry<Dependency, Set<String>> entry : now.entrySet()) {
+            Optional<Collection<String>> found = lookUp(tx, entry.getKey(), entry.getValue());
+            if (found.isPresent()) {
+                ids.addAll(found.get());
+            } else {
+                jobs.change(entry.getKey(), entry.getValue());
+            }
+        }
+        for (Map.Entry<Dependency, Set<String>> entry : later.entrySet()) {
+            jobs.change(entry.getKey(), entry.getValue());
+        }
+        if (changes.stream().anyMatch(change -> change.dependency().equals(TriggerScript.ALL))) {
+            jobs.change(Dependency.DIRECT, null);
+        } else if (changes.stream().anyMatch(change -> change.dependency().equals(TriggerScript.UNREADABLE))) {
+            jobs.missed();
+        }
+        context.lock(tx, plan);
+        new DocumentPublisher(context, plan, tx, false, true).publish(ids);
+        return true;
+    }
+
+    /** Returns the ids, or empty if they exceed a page or the lookup fails on these keys. A refresh reports that failure. */
+    private Optional<Collection<String>> lookUp(Connection tx, Dependency dependency, Set<String> keys)
+            throws SQLException {
+        String lookup = dependency.lookup();
+        if (lookup == null) {
+            return Optional.of(keys);
+        }
+        int limit = context.definition().pageSize;
+        Savepoint before = tx.setSavepoint();
+        try {
+            List<String> ids = Sql.texts(
+                    tx,
+                    lookup + " limit " + (limit + 1),
+                    dependency.arguments(keys).toArray());
+            return ids.size() > limit ? Optional.empty() : Optional.of(new LinkedHashSet<>(ids));
+        } catch (SQLException e) {
+            if (Failures.isGeneral(e)) {
+                throw e;
+            }
+            tx.rollback(before);
+            return Optional.empty();
+        }
+    }
+}

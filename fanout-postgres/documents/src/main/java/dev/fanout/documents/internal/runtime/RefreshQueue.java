@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.runtime;
+
+import dev.fanout.documents.internal.analysis.Dependency;
+import dev.fanout.documents.internal.sql.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Stores refreshes for the refresher, and wakes it. */
+public final class RefreshQueue {
+
+    /**
+     * How long one version of a definition must have been alone before a complete refresh starts. Both children take the
+     * lock about every five seconds, so a refresh waits while they run on nodes with different versions.
+     */
+    private static final Duration SETTLED = Duration.ofSeconds(12);
+
+    /** A stored refresh. {@code confirmed} lets it delete documents. */
+    public record Job(
+            long no,
+            String state,
+            @Nullable String lookup,
+            @Nullable String condition,
+            boolean hasKeys,
+            boolean force,
+            boolean confirmed) {}
+
+    private final OpenDefinition context;
+    private final Connection tx;
+
+    public RefreshQueue(OpenDefinition context, Connection tx) {
+        this.context = context;
+        this.tx = tx;
+    }
+
+    /** Defers a change that affects many documents, or with null keys all of them. */
+    public void change(Dependency dependency, @Nullable Collection<String> keys) throws SQLException {
+        insert("change", keys, dependency.lookup() == null ? null : dependency.name(), null, false, true);
+    }
+
+    /** Requests a complete refresh because changes were lost. */
+    public void missed() throws SQLException {
+        insert("missed", null, null, null, false, false);
+    }
+
+    public void request(@Nullable Collection<String> ids, @Nullable String condition, boolean force)
+            throws SQLException {
+        insert("request", ids, null, condition, force, ids != null);
+    }
+
+    private void insert(
+            String reason,
+            @Nullable Collection<String> keys,
+            @Nullable String lookup,
+            @Nullable String condition,
+            boolean force,
+            boolean confirmed)
+            throws SQLException {
+        Sql.run(tx, context.sql().get("insert-job"), context.name(), reason, keys, lookup, condition, force, confirmed);
+        wake();
+    }
+
+    public void wake() throws SQLException {
+        Sql.run(tx, context.sql().get("wake-refresher"), context.definition().refreshesStream());
+    }
+
+    /** Locks the job whose turn it is. */
+    public Optional<Job> next() throws SQLException {
+        return Sql.query(
+                        tx,
+                        context.sql().get("next-job"),
+                        row -> new Job(
+                                row.getLong(1),
+                                row.getString(2),
+                                row.getString(3),
+                                row.getString(4),
+                                row.getBoolean(5),
+                                row.getBoolean(6),
+                                row.getBoolean(7)),
+                        context.name(),
+                        SETTLED.toSeconds())
+                .stream()
+                .findFirst();
+    }
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.sql;
+
+import dev.fanout.ClosedException;
+import dev.fanout.FanoutException;
+import dev.fanout.OutageException;
+import dev.fanout.StoreUnavailableException;
+import java.sql.SQLException;
+import java.sql.SQLTransientException;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Tells the failure of one document from a failure of all, and describes failures without the data that caused them. */
+public final class Failures {
+
+    /** SQLSTATE classes of the connection, the transaction or the server. A later attempt can succeed. */
+    private static final Set<String> TRANSIENT = Set.of("08", "25", "40", "53", "55", "57", "58");
+
+    /** SQLSTATE classes of the statement itself, such as a missing column or privilege. */
+    private static final Set<String> STATEMENT = Set.of("0A", "28", "3F", "42");
+
+    private static final int MAX_DEPTH = 20;
+    private static final int MAX_LENGTH = 500;
+
+    private Failures() {}
+
+    public static boolean isTransient(Throwable failure) {
+        return find(failure, OutageException.class) != null
+                || find(failure, StoreUnavailableException.class) != null
+                || find(failure, ClosedException.class) != null
+                || find(failure, InterruptedException.class) != null
+                || find(failure, SQLTransientException.class) != null
+                || TRANSIENT.contains(stateClass(failure));
+    }
+
+    /** Returns whether other documents would fail in the same way. */
+    public static boolean isGeneral(Throwable failure) {
+        return isTransient(failure) || STATEMENT.contains(stateClass(failure));
+    }
+
+    /** Returns the first two characters of the SQLSTATE, or an empty string. */
+    public static String stateClass(Throwable failure) {
+        SQLException sql = find(failure, SQLException.class);
+        String state = sql == null ? null : sql.getSQLState();
+        return state == null || state.length() < 2 ? "" : state.substring(0, 2);
+    }
+
+    /** Returns one line. Quoted text is removed unless it is a name, because PostgreSQL quotes the value that it rejects. */
+    public static String describe(Throwable failure) {
+        SQLException sql = find(failure, SQLException.class);
+        Throwable shown = sql == null ? failure : sql;
+        String line = message(shown).lines().findFirst().orElse("");
+        if (!isGeneral(failure) && (sql != null || !(failure instanceof FanoutException))) {
+            line = line.replaceAll("\".*\"|\".*", "\"...\"");
+        }
+        line = FanoutException.oneLine(line.substring(0, Math.min(line.length(), MAX_LENGTH)));
+        if (sql != null) {
+            return line.replaceFirst("^ERROR: ", "") + " (SQLSTATE " + sql.getSQLState() + ")";
+        }
+        return failure instanceof FanoutException ? line : failure.getClass().getName() + ": " + line;
+    }
+
+    public static String message(Throwable failure) {
+        return Objects.toString(failure.getMessage(), "");
+    }
+
+    private static <E extends Throwable> @Nullable E find(Throwable failure, Class<E> type) {
+        Throwable cause = failure;
+        for (int depth = 0; cause != null && depth < MAX_DEPTH; depth++, cause = cause.getCause()) {
+            if (type.isInstance(cause)) {
+                return type.cast(cause);
+            }
+        }
+        return null;
+    }
+}
