@@ -56,6 +56,11 @@ record Migration(String version, String script, int checksum) {
         "V25__rate_limits.sql",
         "V26__timers.sql",
         "V27__cheaper_appends.sql",
+        "V28__document_changes.sql",
+        "V29__document_loading.sql",
+        "V30__document_refreshes.sql",
+        "V31__document_versions.sql",
+        "V32__document_triggers.sql",
     };
 
     static List<Migration> all() {

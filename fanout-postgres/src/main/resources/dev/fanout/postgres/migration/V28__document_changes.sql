@@ -1,0 +1,1 @@
+-- fanout: the change table of documents.

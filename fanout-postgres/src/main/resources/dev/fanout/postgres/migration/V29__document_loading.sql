@@ -1,0 +1,1 @@
+-- fanout: loading documents inside the server.

@@ -1,0 +1,1 @@
+-- fanout: held deletions and the conditions of refreshes.

@@ -1,0 +1,1 @@
+-- fanout: versions of a definition of documents.

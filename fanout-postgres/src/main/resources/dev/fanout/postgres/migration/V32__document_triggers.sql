@@ -1,0 +1,1 @@
+-- fanout: the checks of document triggers.
