@@ -28,6 +28,8 @@ public final class Sql {
     private static final Pattern TOKEN = Pattern.compile(
             "(?s)\\b[eE]'(?:[^'\\\\]++|\\\\.|'')*+'|'[^']*+'|\"[^\"]*+\"|--[^\\n]*+|/\\*.*?\\*/|(\\$\\w*\\$).*?\\1|\\?");
 
+    private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{(\\w+)}");
+
     private final String schema;
     private final Map<String, String> statements = new ConcurrentHashMap<>();
 
@@ -48,6 +50,17 @@ public final class Sql {
 
     public String get(String name) {
         return statements.computeIfAbsent(name, this::load);
+    }
+
+    /** Fills a template's placeholders in one pass, so a value that looks like a placeholder stays text. */
+    public String fill(String name, Map<String, String> values) {
+        return PLACEHOLDER.matcher(get(name)).replaceAll(placeholder -> {
+            String value = values.get(placeholder.group(1));
+            if (value == null) {
+                throw new IllegalArgumentException(name + ".sql needs a value for " + placeholder.group());
+            }
+            return Matcher.quoteReplacement(value);
+        });
     }
 
     private String load(String name) {
