@@ -2,6 +2,8 @@
 package dev.fanout.documents.internal.analysis;
 
 import dev.fanout.FanoutException;
+import dev.fanout.documents.internal.capture.InstalledTrigger;
+import dev.fanout.documents.internal.capture.TableColumns;
 import dev.fanout.documents.internal.capture.TriggerScript;
 import dev.fanout.documents.internal.sql.Column;
 import dev.fanout.documents.internal.sql.Sql;
@@ -91,6 +93,10 @@ public final class CatalogReader {
                 sql.get("read-columns"),
                 row -> new Column(row.getString(1), row.getString(2), row.getString(3)),
                 relation.oid());
+    }
+
+    TableColumns triggerColumns(Relation table) throws SQLException {
+        return TableColumns.read(sql, tx, table.oid(), columns(table));
     }
 
     /** Finds a column by its exact name, or else by its name in SQL syntax. */
@@ -202,7 +208,7 @@ public final class CatalogReader {
                         triggers.schema(),
                         triggers.table(),
                         triggers.function(),
-                        triggers.marker(),
+                        InstalledTrigger.marker(sql, tx, triggers),
                         triggers.count())
                 .get(0));
     }

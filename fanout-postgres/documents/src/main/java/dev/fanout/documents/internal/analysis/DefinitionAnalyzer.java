@@ -274,12 +274,14 @@ public final class DefinitionAnalyzer {
             }
             triggers.add(new TriggerScript(
                     definition.name,
-                    sql.schema(),
+                    sql,
                     table.schema(),
                     table.name(),
                     table.byRow(),
                     entry.getValue(),
-                    List.copyOf(columns)));
+                    List.copyOf(columns),
+                    catalog.triggerColumns(table),
+                    List.of()));
         }
         return triggers;
     }

@@ -5,6 +5,7 @@ import dev.fanout.Children;
 import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
 import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
+import dev.fanout.documents.internal.capture.InstalledTrigger;
 import dev.fanout.documents.internal.capture.TriggerScript;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.runtime.RefreshQueue;
@@ -120,6 +121,10 @@ public final class DefinitionMonitor {
     }
 
     private void storeSources(Connection tx, List<TriggerScript> all) throws SQLException {
+        List<String> markers = new ArrayList<>();
+        for (TriggerScript triggers : all) {
+            markers.add(InstalledTrigger.marker(sql, tx, triggers));
+        }
         Sql.run(
                 tx,
                 sql.get("store-sources"),
@@ -127,8 +132,9 @@ public final class DefinitionMonitor {
                 each(all, TriggerScript::schema),
                 each(all, TriggerScript::table),
                 each(all, TriggerScript::function),
-                each(all, TriggerScript::marker),
+                markers,
                 each(all, TriggerScript::count));
+        Sql.run(tx, sql.get("trigger/check-access"), context.name());
     }
 
     private void storeWarnings(Connection tx, List<Status.Problem> all) throws SQLException {

@@ -5,11 +5,8 @@ import dev.fanout.FanoutException;
 import dev.fanout.StartRefusedException;
 import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
 import dev.fanout.documents.internal.analysis.CatalogReader;
-import dev.fanout.documents.internal.capture.TriggerScript;
 import dev.fanout.documents.internal.definition.Definition;
-import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
-import dev.fanout.postgres.SqlFailedException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
@@ -18,8 +15,6 @@ import java.util.Optional;
 
 /** Runs the checks that a process makes only once, and installs the triggers. */
 final class StartupChecks {
-
-    private static final int INSTALL_ATTEMPTS = 10;
 
     private final OpenDefinition context;
     private final Definition definition;
@@ -40,7 +35,7 @@ final class StartupChecks {
             return true;
         });
         if (definition.installTriggers) {
-            plan.triggers().forEach(this::install);
+            plan.triggers().forEach(new TriggerInstaller(context)::install);
         }
     }
 
@@ -97,40 +92,5 @@ final class StartupChecks {
                     "the query returns several rows with the id " + FanoutException.oneLine(duplicates.get(0))
                             + "; aggregate the joined rows, or name the whole key in idColumns(..)");
         }
-    }
-
-    /** Locks one table at a time and only briefly, so that writers neither deadlock nor queue up behind a long wait. */
-    private void install(TriggerScript triggers) {
-        for (int attempt = 1; ; attempt++) {
-            try {
-                context.call(tx -> installIfNeeded(tx, triggers));
-                return;
-            } catch (SqlFailedException e) {
-                boolean busy = "55P03".equals(e.sqlState());
-                if (!busy && Failures.isTransient(e)) {
-                    throw e;
-                }
-                if (!busy || attempt == INSTALL_ATTEMPTS) {
-                    throw new StartRefusedException(
-                            "documents " + definition.name + ": cannot install the triggers of table "
-                                    + FanoutException.oneLine(triggers.table()) + ": " + Failures.describe(e) + "; "
-                                    + (busy
-                                            ? "end the transaction that writes to it, and start again"
-                                            : "remove installTriggers(), and run triggerSql(..) as the table's owner"),
-                            e);
-                }
-            }
-        }
-    }
-
-    /** Leaves disabled triggers alone, because an operator may have disabled them for a bulk load. */
-    private boolean installIfNeeded(Connection tx, TriggerScript triggers) throws SQLException {
-        Sql.run(tx, "select pg_advisory_xact_lock(hashtextextended(?, 0))", triggers.function());
-        String fault = new CatalogReader(sql, tx).fault(triggers).orElse("");
-        boolean needed = "missing".equals(fault) || "outdated".equals(fault);
-        if (needed) {
-            Sql.script(tx, "set local lock_timeout = '2s';\n" + triggers.script());
-        }
-        return needed;
     }
 }

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.capture;
+
+import dev.fanout.documents.internal.sql.Column;
+import dev.fanout.documents.internal.sql.Keys;
+import dev.fanout.documents.internal.sql.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * The columns of a watched table, as a trigger can read them. A trigger cannot read a virtual generated column, so it
+ * compares the base columns and computes a virtual key itself.
+ */
+public record TableColumns(List<Column> all, Map<String, Virtual> virtual) {
+
+    /** A virtual generated column's expression, and the columns that it reads. */
+    public record Virtual(String expression, List<String> bases) {}
+
+    public static TableColumns read(Sql sql, Connection tx, long relation, List<Column> all) throws SQLException {
+        Map<String, Virtual> virtual = new HashMap<>();
+        Sql.query(
+                        tx,
+                        sql.get("trigger/read-virtual-columns"),
+                        row -> Map.entry(row.getString(1), new Virtual(row.getString(2), Sql.strings(row, "bases"))),
+                        relation)
+                .forEach(column -> virtual.put(column.getKey(), column.getValue()));
+        return new TableColumns(all, virtual);
+    }
+
+    /** Returns those of the named columns that exist. */
+    List<Column> find(Collection<String> names) {
+        return names.stream()
+                .flatMap(name -> all.stream().filter(column -> column.name().equals(name)))
+                .toList();
+    }
+
+    boolean exist(Collection<String> names) {
+        return find(names).size() == names.size();
+    }
+
+    /** Returns the stored columns that determine a column's value. */
+    List<String> stored(String name) {
+        Virtual column = virtual.get(name);
+        return column == null ? List.of(name) : column.bases();
+    }
+
+    /** Returns the SQL for a row's key as text. */
+    String key(String row, List<Column> key) {
+        return Keys.expression(
+                key.stream().map(column -> value(row, column.name())).toList());
+    }
+
+    private String value(String row, String name) {
+        Virtual column = virtual.get(name);
+        return column == null
+                ? row + "." + Sql.quote(name)
+                : "(select " + column.expression() + " from (select " + fields(row, column.bases()) + ") b)";
+    }
+
+    static String fields(String row, List<String> names) {
+        return names.stream().map(name -> row + "." + Sql.quote(name)).collect(Collectors.joining(", "));
+    }
+
+    static List<String> names(List<Column> columns) {
+        return columns.stream().map(Column::name).toList();
+    }
+}
