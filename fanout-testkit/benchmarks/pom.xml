@@ -65,6 +65,7 @@
         <bench.only>all</bench.only>
         <bench.audit.sizes/>
         <bench.delayed/>
+        <bench.documents/>
       </properties>
       <build>
         <plugins>
@@ -89,6 +90,7 @@
                 <argument>-Dbench.peers=${bench.peers}</argument>
                 <argument>-Dbench.audit.sizes=${bench.audit.sizes}</argument>
                 <argument>-Dbench.delayed=${bench.delayed}</argument>
+                <argument>-Dbench.documents=${bench.documents}</argument>
                 <argument>-classpath</argument>
                 <classpath/>
                 <argument>dev.fanout.benchmarks.Benchmarks</argument>
@@ -125,7 +127,7 @@
         </pluginManagement>
       </build>
     </profile>
-    <!-- Adds Debezium, Axon Framework and Spring Modulith as contenders. Use it with the profiles run and bench.
+    <!-- Adds Debezium, Axon Framework, Spring Modulith and Hibernate Search. Use it with the profiles run and bench.
          -Dbench.peers=DebeziumContender,AxonContender selects some of them. -->
     <profile>
       <id>peers</id>
@@ -134,6 +136,9 @@
         <debezium.version>3.7.1.Final</debezium.version>
         <!-- 5 needs Java 21 -->
         <axon.version>4.13.0</axon.version>
+        <hibernate-search.version>8.1.2.Final</hibernate-search.version>
+        <!-- Hibernate Search 8.1 is built for Hibernate ORM 7.1. -->
+        <hibernate.version>7.1.1.Final</hibernate.version>
         <!-- 3.7 needs Maven 3.9 -->
         <plugin.build-helper.version>3.6.2</plugin.build-helper.version>
       </properties>
@@ -176,6 +181,16 @@
           <groupId>org.springframework.boot</groupId>
           <artifactId>spring-boot-autoconfigure</artifactId>
           <version>${spring-boot.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.hibernate.search</groupId>
+          <artifactId>hibernate-search-mapper-orm-outbox-polling</artifactId>
+          <version>${hibernate-search.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.hibernate.search</groupId>
+          <artifactId>hibernate-search-backend-lucene</artifactId>
+          <version>${hibernate-search.version}</version>
         </dependency>
         <!-- Axon's JSON serializer needs Jackson 2 and its date module. -->
         <dependency>

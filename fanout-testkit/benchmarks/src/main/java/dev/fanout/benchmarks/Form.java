@@ -101,12 +101,24 @@ record Form(
     /**
      * The sizes of the group {@code documents}.
      *
-     * @param sizes the numbers of documents that are backfilled; the other figures use the first
-     * @param backfills the rounds of each backfill
+     * @param sizes the numbers of documents that are audited; the other figures use the first
+     * @param backfills the rounds of backfills, audit passes and large transactions
      * @param updates the single-row updates of each kind in a round
      * @param updateRounds the rounds of those updates
+     * @param largest the documents of the backfill whose rate is compared with that at the first size
+     * @param largestRounds the rounds of that backfill
+     * @param fewRows the rows of the smaller transaction in which a trigger's cost per row is measured
+     * @param manyRows the rows of the larger one
      */
-    record Documents(List<Integer> sizes, int backfills, int updates, int updateRounds) {}
+    record Documents(
+            List<Integer> sizes,
+            int backfills,
+            int updates,
+            int updateRounds,
+            int largest,
+            int largestRounds,
+            int fewRows,
+            int manyRows) {}
 
     /** About a quarter of an hour on two cores, for which the large backlogs are a tenth of what the design names, or less. */
     static Form quick() {
@@ -129,7 +141,7 @@ record Form(
                 Duration.ofSeconds(10),
                 new Children(100, 1, 4_000, 16_000, 400, 10_000, Duration.ofSeconds(10), 100_000),
                 new Queues(1_000, 3, 20_000, 10_000, 100_000, 30_000, 3),
-                new Documents(List.of(100_000), 2, 300, 7));
+                new Documents(List.of(100_000), 2, 500, 7, 1_000_000, 1, 3_000, 300_000));
     }
 
     /** Everything that the design names. */
@@ -153,7 +165,7 @@ record Form(
                 Duration.ofSeconds(60),
                 new Children(100, 5, 20_000, 32_000, 1_000, 1_000_000, Duration.ofSeconds(120), 100_000),
                 new Queues(1_000, 5, 500_000, 10_000, 1_000_000, 500_000, 5),
-                new Documents(List.of(100_000, 1_000_000), 3, 2_000, 15));
+                new Documents(List.of(100_000, 1_000_000), 3, 2_000, 15, 1_000_000, 3, 3_000, 300_000));
     }
 
     /** Says nothing about speed: only that every figure still can be measured. */
@@ -177,7 +189,7 @@ record Form(
                 Duration.ofSeconds(1),
                 new Children(5, 1, 100, 32, 10, 100, Duration.ofSeconds(1), 500),
                 new Queues(20, 1, 200, 100, 400, 200, 1),
-                new Documents(List.of(600, 1_000), 1, 20, 1));
+                new Documents(List.of(600, 1_000), 1, 20, 1, 1_000, 1, 10, 200));
     }
 
     /** Finds a form by its name. */

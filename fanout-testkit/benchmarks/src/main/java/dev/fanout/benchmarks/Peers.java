@@ -3,6 +3,7 @@ package dev.fanout.benchmarks;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Loads the other libraries that the {@code peers} profile compiles. */
 final class Peers {
@@ -14,16 +15,24 @@ final class Peers {
         List<Contender> peers = new ArrayList<>();
         for (String name : System.getProperty("bench.peers", "").split(",", -1)) {
             if (!name.isBlank()) {
-                peers.add(load(name.strip()));
+                peers.add(load(name.strip(), Contender.class));
             }
         }
         return peers;
     }
 
-    private static Contender load(String name) {
+    /** Returns the comparison with Hibernate Search, if that library is on the class path. */
+    static Optional<DocumentsFigure.Part> searchComparison() {
+        if (Peers.class.getResource("/org/hibernate/search/mapper/orm/Search.class") == null) {
+            return Optional.empty();
+        }
+        return Optional.of(load("SearchComparison", DocumentsFigure.Part.class));
+    }
+
+    private static <T> T load(String name, Class<T> type) {
         try {
             return Class.forName(Peers.class.getPackageName() + "." + name)
-                    .asSubclass(Contender.class)
+                    .asSubclass(type)
                     .getDeclaredConstructor()
                     .newInstance();
         } catch (ReflectiveOperationException e) {

@@ -14,6 +14,7 @@ import dev.fanout.postgres.PostgresStore;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.function.LongConsumer;
 
@@ -26,6 +27,9 @@ final class ProductNode implements AutoCloseable {
         PLAIN_UNUSED("plain-product-stock"),
         TRIGGER("product-price"),
         TRIGGER_UNUSED("product-stock"),
+        /** The caller passes a connection to a database with the baseline's schema and triggers. */
+        BASELINE_TRIGGER("product-price"),
+        BASELINE_PLAIN("plain-product-price"),
         /** Appends an event, and calls {@code committed()}. */
         APPEND("plain-product-price"),
         APPEND_UNSIGNALLED("plain-product-price");
@@ -42,25 +46,32 @@ final class ProductNode implements AutoCloseable {
     private final Fanout<Connection> fanout;
 
     /** Installs the triggers, but does not start the engine. Both children pass each event's id to {@code applied}. */
-    ProductNode(Address address, LongConsumer applied) {
-        Projection child = event -> {
+    static ProductNode reporting(Address address, LongConsumer applied) {
+        return new ProductNode(address, event -> {
             applied.accept(Long.parseLong(event.entity().id()));
             return Outcome.applied();
-        };
+        });
+    }
+
+    /** The same with another projection. */
+    ProductNode(Address address, Projection child) {
         pool = Connections.pool(address);
         FanoutBuilder<Connection> builder = Fanout.builder(PostgresStore.of(pool));
-        documents = Documents.of("product")
-                .view("product_search")
-                .table("product", "id")
-                .table("product_tag", "product_id")
-                .table("brand", "id", Sql.named("documents-find-products"))
-                .installTriggers()
-                .declare(builder);
+        documents = definition().declare(builder);
         fanout = builder.stream("things", s -> s.entities(Way.ENTITY_TYPE))
                 .child("products", c -> c.of("product").selfGated(child))
                 .child("counter", c -> c.of("things").selfGated(child))
                 .build();
         documents.open(fanout);
+    }
+
+    static Documents definition() {
+        return Documents.of("product")
+                .view("product_search")
+                .table("product", "id")
+                .table("product_tag", "product_id")
+                .table("brand", "id", Sql.named("documents-find-products"))
+                .installTriggers();
     }
 
     void start() {
@@ -103,6 +114,13 @@ final class ProductNode implements AutoCloseable {
             fanout.committed();
         }
         return committed;
+    }
+
+    static void commit(Connection connection, String statementName) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(Sql.named(statementName));
+        }
+        connection.commit();
     }
 
     @Override

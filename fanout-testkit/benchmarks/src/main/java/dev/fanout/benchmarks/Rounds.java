@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.benchmarks;
 
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -10,6 +11,37 @@ import java.util.Map;
 final class Rounds<K> {
 
     private final Map<K, List<Double>> values = new HashMap<>();
+
+    /** Measures one way once. */
+    @FunctionalInterface
+    interface Measurement<K> {
+        double of(K way) throws SQLException;
+    }
+
+    /** Measures each way once per round, in a rotating order. */
+    static <K> Rounds<K> alternate(int count, List<K> ways, Measurement<K> measurement) throws SQLException {
+        Rounds<K> rounds = new Rounds<>();
+        for (int round = 0; round < count; round++) {
+            for (K way : Bench.inTurn(round, ways)) {
+                rounds.add(way, measurement.of(way));
+            }
+        }
+        return rounds;
+    }
+
+    /** Like {@link #alternate}, after an additional round that is dropped. */
+    static <K> Rounds<K> afterWarmUp(int count, List<K> ways, Measurement<K> measurement) throws SQLException {
+        alternate(1, ways, measurement);
+        return alternate(count, ways, measurement);
+    }
+
+    /** Subtracts the baseline's value of the same round from each value of a way. */
+    void subtract(K way, K baseline) {
+        List<Double> totals = of(way);
+        for (int round = 0; round < totals.size(); round++) {
+            totals.set(round, totals.get(round) - of(baseline).get(round));
+        }
+    }
 
     void add(K way, double value) {
         values.computeIfAbsent(way, any -> new ArrayList<>()).add(value);

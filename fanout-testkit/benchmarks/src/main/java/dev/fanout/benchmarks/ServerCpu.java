@@ -4,7 +4,10 @@ package dev.fanout.benchmarks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.stream.Stream;
+import org.postgresql.PGConnection;
 
 /** Reads the CPU time of all processes of a PostgreSQL server from Linux's {@code /proc}. */
 final class ServerCpu {
@@ -30,6 +33,11 @@ final class ServerCpu {
         } catch (IOException exitedMeanwhile) {
             return 0;
         }
+    }
+
+    /** Returns the milliseconds that a connection's backend has used so far. */
+    static double backendMillis(Connection connection) throws SQLException {
+        return processMillis(connection.unwrap(PGConnection.class).getBackendPID());
     }
 
     private static double exited(long postmaster) {

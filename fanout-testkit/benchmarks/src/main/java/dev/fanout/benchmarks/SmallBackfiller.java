@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class SmallBackfiller {
 
     private static final int FETCH = 4_096;
+    private static final int WARM_UP = 100_000;
 
     private final BitSet seen = new BitSet();
     private final AtomicLong distinct = new AtomicLong();
@@ -29,8 +30,8 @@ public final class SmallBackfiller {
         int documents = Integer.parseInt(args[3]);
         boolean readFirst = Boolean.parseBoolean(args[4]);
         SmallBackfiller child = new SmallBackfiller();
-        try (ProductNode node = new ProductNode(new Address(args[0], args[1], args[2]), child::applied)) {
-            read(node, documents); // warms the caches for both
+        try (ProductNode node = ProductNode.reporting(new Address(args[0], args[1], args[2]), child::applied)) {
+            read(node, Math.min(documents, WARM_UP)); // warms the JVM and the connection
             long read = readFirst ? read(node, documents) : 0;
             long start = System.nanoTime();
             node.start();
@@ -56,7 +57,7 @@ public final class SmallBackfiller {
             long start = System.nanoTime();
             int count = 0;
             try (ResultSet rows = statement.executeQuery(Sql.named("documents-read-view"))) {
-                while (rows.next()) {
+                while (count < documents && rows.next()) {
                     if (!rows.getString(1).isEmpty() && !rows.getString(2).isEmpty()) {
                         count++;
                     }

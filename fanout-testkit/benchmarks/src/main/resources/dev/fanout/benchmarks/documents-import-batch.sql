@@ -1,0 +1,2 @@
+-- Inserts one row of a JDBC batch. Parameters: 1 id
+insert into ${table} values (?, 100)

@@ -1,0 +1,2 @@
+-- Shortens the set-up: this session checks no foreign keys.
+set session_replication_role = replica
