@@ -20,6 +20,7 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases.Incarnation;
 import dev.fanout.spi.Leases.Node;
+import dev.fanout.spi.internal.DocumentChanges;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -83,7 +84,8 @@ final class Housekeeping<T> {
                 node.layout(),
                 node.config().settings(),
                 node.store().platform(),
-                node.leaseGuard()));
+                node.leaseGuard(),
+                node.store().extension(DocumentChanges.class)));
     }
 
     void ended(Lease lease) {

@@ -9,11 +9,13 @@ import dev.fanout.internal.cursor.CursorWorker;
 import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.rebuild.RebuildWorkerFactory;
+import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerRunner;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases.Asked;
 import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.DocumentChanges;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,7 @@ final class LocalCursors<T> {
     private final ChildRuntimeCache<T> childRuntimeCache;
     private final RebuildWorkerFactory<T> rebuilds;
     private final Map<String, CursorWorker<T>> cursors = new ConcurrentHashMap<>();
+    private final Map<String, DocumentChangeWorker> resolvers = new ConcurrentHashMap<>();
     private volatile CursorContext context;
     private volatile boolean listening;
 
@@ -57,8 +60,9 @@ final class LocalCursors<T> {
                 childRuntime,
                 context,
                 runnerReference::signal);
+        Worker delivery = withDocumentChanges(worker, lease, child, runnerReference::signal);
         WorkerRunner workerRunner =
-                node.runner(rebuilds.withBackfill(worker, lease, child, childRuntime, context, node.layout()));
+                node.runner(rebuilds.withBackfill(delivery, lease, child, childRuntime, context, node.layout()));
         runnerReference.workerRunner = workerRunner;
         // Register the worker before reading the flag, so that it cannot miss a change.
         cursors.put(lease.resource(), worker);
@@ -71,6 +75,23 @@ final class LocalCursors<T> {
             logCache().add(worker);
         }
         return workerRunner;
+    }
+
+    private Worker withDocumentChanges(
+            Worker cursor, Lease lease, Resource.PartitionResource<T> child, Runnable signal) {
+        if (!(child.spec().projection() instanceof DocumentChanges.Resolver resolver)
+                || child.partition().partition() != child.reading().end() - 1) {
+            return cursor;
+        }
+        DocumentChanges changes = node.store().extension(DocumentChanges.class).orElse(null);
+        DocumentChangeWorker worker =
+                new DocumentChangeWorker(cursor, changes, resolver, lease, child, context, signal);
+        resolvers.put(lease.resource(), worker);
+        return worker;
+    }
+
+    void documentsChanged(String definition) {
+        resolvers.values().forEach(worker -> worker.notified(definition));
     }
 
     /** Breaks the construction cycle between a worker and the runner that it signals. */
@@ -87,6 +108,7 @@ final class LocalCursors<T> {
 
     /** Unregisters the lease's cursor worker, if it had one. */
     void ended(Lease lease) {
+        resolvers.remove(lease.resource());
         CursorWorker<T> worker = cursors.remove(lease.resource());
         if (worker != null) {
             logCache().remove(worker);

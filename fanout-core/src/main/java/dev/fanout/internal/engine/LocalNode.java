@@ -295,6 +295,10 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         }
     }
 
+    void documentsChanged(String definition) {
+        cursors.documentsChanged(definition);
+    }
+
     void expectCommit() {
         relays.expectCommit();
     }

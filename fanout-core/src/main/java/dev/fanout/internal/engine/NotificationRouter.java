@@ -8,6 +8,7 @@ import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.Wakes;
 import dev.fanout.spi.Wakes.Awaited;
+import dev.fanout.spi.internal.DocumentChanges;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * use: when a node starts, when a caller waits for a child that runs in another process, or when a stream gets a
  * subscriber.
  */
-public final class NotificationRouter implements Wakes.Hearer {
+public final class NotificationRouter implements Wakes.Hearer, DocumentChanges.Listener {
 
     private final Wakes wakes;
     private final WaiterRegistry waiterRegistry = new WaiterRegistry();
@@ -134,6 +135,14 @@ public final class NotificationRouter implements Wakes.Hearer {
     public void published() {
         forward(Wakes.Hearer::published);
         onPublished.run();
+    }
+
+    @Override
+    public void documentsChanged(String definition) {
+        LocalNode<?> running = node;
+        if (running != null) {
+            running.documentsChanged(definition);
+        }
     }
 
     @Override

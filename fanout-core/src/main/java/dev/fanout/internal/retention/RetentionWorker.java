@@ -13,10 +13,12 @@ import dev.fanout.spi.Limits;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Retention;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.DocumentChanges;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -41,6 +43,7 @@ public final class RetentionWorker implements Worker {
     private final Settings settings;
     private final Platform platform;
     private final LeaseGuard leaseGuard;
+    private final Optional<DocumentChanges> documentChanges;
     private final ClockJumpDetector clock = new ClockJumpDetector();
     private final Map<StreamPartition, Long> firstRetained = new HashMap<>();
 
@@ -51,13 +54,15 @@ public final class RetentionWorker implements Worker {
             Supplier<Layout> layout,
             Settings settings,
             Platform platform,
-            LeaseGuard leaseGuard) {
+            LeaseGuard leaseGuard,
+            Optional<DocumentChanges> documentChanges) {
         this.lease = lease;
         this.retention = retention;
         this.layout = layout;
         this.settings = settings;
         this.platform = platform;
         this.leaseGuard = leaseGuard;
+        this.documentChanges = documentChanges;
     }
 
     @Override
@@ -99,7 +104,8 @@ public final class RetentionWorker implements Worker {
         return NextStep.after(settings.reconcileInterval().multipliedBy(60));
     }
 
-    /** Deletes one batch from each partition. Returns whether any batch was full, so that more may remain. */
+    /** Deletes one batch from each partition, and then collapses unresolved changes of documents.
+     * Returns whether any batch was full, so that more may remain. */
     private boolean remove(Instant now) {
         Layout known = layout.get();
         boolean more = false;
@@ -109,7 +115,7 @@ public final class RetentionWorker implements Worker {
                 more |= remove(new StreamPartition(stream.no(), partition), before);
             }
         }
-        return more;
+        return more || documentChanges.map(DocumentChanges::collapse).orElse(false);
     }
 
     private boolean remove(StreamPartition partition, Instant before) {

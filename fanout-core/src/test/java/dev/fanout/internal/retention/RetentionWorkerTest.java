@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -37,7 +38,7 @@ class RetentionWorkerTest {
     private List<Attachment> attachments = List.of();
     private Duration retention = Duration.ofDays(1);
     private final RetentionWorker retentionWorker = new RetentionWorker(
-            lease, records, this::layout, Settings.defaults().slabRecords(10), platform, new Owned());
+            lease, records, this::layout, Settings.defaults().slabRecords(10), platform, new Owned(), Optional.empty());
 
     @Test
     void nothing_is_removed_on_the_first_reading_of_the_clock() {

@@ -93,19 +93,18 @@ class ChangesTest {
     }
 
     @Test
-    void a_bulk_statement_records_a_thousand_keys_per_change() {
-        long before = events("product.changes");
-        database.execute(
-                "insert into product (id, name, listed) select i, 'bulk', i % 50 = 0 from generate_series(5001, 7500) i");
-        assertThat(events("product.changes") - before).isEqualTo(3);
+    void a_bulk_statement_records_a_thousand_keys_per_change() throws SQLException {
+        assertThat(
+                        recorded(
+                                "insert into product (id, name, listed) select i, 'bulk', i % 50 = 0 from generate_series(5001, 7500) i"))
+                .isEqualTo(3);
     }
 
     @Test
     void an_unused_column_records_no_change_and_an_equal_document_no_event() throws SQLException {
-        long changes = events("product.changes");
         long documents = events("product");
-        database.execute("update product set views = views + 1, name = name");
-        assertThat(events("product.changes")).isEqualTo(changes);
+        assertThat(recorded("update product set views = views + 1, name = name"))
+                .isZero();
 
         try (Connection tx = database.connect()) {
             tx.setAutoCommit(false);
@@ -149,25 +148,14 @@ class ChangesTest {
         for (String level : List.of("read committed", "repeatable read", "serializable")) {
             try (Connection first = database.connect();
                     Connection second = database.connect()) {
-                int slot = Integer.parseInt(
-                        Sql.texts(first, "select pg_backend_pid() % 1024").get(0));
                 for (Connection tx : List.of(first, second)) {
                     tx.setAutoCommit(false);
                     Sql.script(
                             tx,
                             "set transaction isolation level " + level + "; set local lock_timeout = '20s'; select 1");
                 }
-                // Stands for another backend that used the first writer's entity after its snapshot was taken.
-                database.execute(
-                        "insert into fanout.entity as e (version, tenant, type, id, deleted) values (0, 'fanout.documents', 'fanout.changes', ?, false)"
-                                + " on conflict (tenant, type, id) do update set version = e.version",
-                        Integer.toString(slot));
-                // Makes the second writer want the entities that the first may hold.
-                Sql.script(
-                        first,
-                        "select pg_try_advisory_xact_lock(1717661284, "
-                                + Sql.texts(second, "select pg_backend_pid() % 1024")
-                                        .get(0) + ")");
+                // A change that commits after both snapshots were taken.
+                database.execute("insert into review values (2, 3, 5)");
                 for (int round = 0; round < 2; round++) {
                     Sql.run(first, "insert into review values (?, 1, 5)", round);
                     Sql.run(second, "insert into review values (?, 2, 5)", round);
@@ -175,6 +163,18 @@ class ChangesTest {
                 first.commit();
                 second.commit();
             }
+        }
+    }
+
+    /** Commits a statement, and returns how many changes it recorded. */
+    private static int recorded(String statement) throws SQLException {
+        try (Connection tx = database.connect()) {
+            tx.setAutoCommit(false);
+            Sql.script(tx, statement);
+            int changes = Sql.texts(tx, "select dependency from fanout.document_change where xid = txid_current()")
+                    .size();
+            tx.commit();
+            return changes;
         }
     }
 

@@ -170,7 +170,7 @@ class DefinitionTest {
         assertThat(script).doesNotContain("views");
         assertThat(database.execute("update product set name = 'before the streams exist'"))
                 .isEqualTo(5);
-        assertThat(database.number("select count(*) from fanout.document_missed"))
+        assertThat(database.number("select count(*) from fanout.document_change"))
                 .isEqualTo(1);
 
         database.execute(

@@ -86,6 +86,7 @@ class LifecycleTest {
                     .isZero());
             database.execute("update product set name = 'lost' where id = 1");
             database.execute("update product set name = 'kept' where id = 2");
+            database.execute(ChangeTableTest.MOVE_TO_STREAM);
             Node.eventually(() -> assertThat(node.documents.state().changes()).isEqualTo(2));
             assertThat(node.documents.state().late()).isPositive();
             // Does what retention does after a day: it keeps only the last record.

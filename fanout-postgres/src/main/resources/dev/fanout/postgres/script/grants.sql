@@ -82,6 +82,10 @@ grant select on ${schema}.document_status, ${schema}.document_refreshes, ${schem
    to ${roles}_reader;
 grant select on ${schema}.document_definition, ${schema}.document_id to ${roles}_appender;
 grant insert on ${schema}.document_missed to ${roles}_appender;
+grant select on ${schema}.document_orphans to ${roles}_reader;
+grant insert on ${schema}.document_change to ${roles}_appender;
+grant select on ${schema}.document_change_definitions, ${schema}.document_orphans to ${roles}_runner;
+grant select, insert, delete on ${schema}.document_change, ${schema}.document_frontier to ${roles}_runner;
 grant select, insert, update, delete on ${schema}.document_definition, ${schema}.document_source, ${schema}.document_warning,
    ${schema}.document_id, ${schema}.document_failure, ${schema}.document_job, ${schema}.document_page, ${schema}.document_missed
    to ${roles}_runner;

@@ -19,14 +19,16 @@ final class DocumentCheck {
     }
 
     void check(Report report) throws SQLException {
-        problems().forEach(problem -> report.add(problem.severity(), problem.cause(), problem.remedy()));
+        for (String statement : List.of("doctor/document-problems", "doctor/document-orphans")) {
+            problems(statement).forEach(problem -> report.add(problem.severity(), problem.cause(), problem.remedy()));
+        }
     }
 
     /** A schema from before documents has none. */
-    private List<Problem> problems() throws SQLException {
+    private List<Problem> problems(String statement) throws SQLException {
         try {
             return database.query(
-                    "doctor/document-problems",
+                    statement,
                     row -> new Problem(
                             Severity.valueOf(row.getString("severity")),
                             row.getString("cause"),

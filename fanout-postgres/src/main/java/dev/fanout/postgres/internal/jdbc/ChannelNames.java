@@ -30,6 +30,11 @@ public record ChannelNames(String database, SchemaName schema) {
         return channel("appended", wakeLockKey(lane));
     }
 
+    /** Returns the channel on which triggers announce changes of documents. The payload is the definition's name. */
+    public String changed() {
+        return channel("changed", wakeLockKey(0));
+    }
+
     /** Returns the channel on which relays announce new log records to other nodes. */
     public String published() {
         return channel("published", hash("published"));

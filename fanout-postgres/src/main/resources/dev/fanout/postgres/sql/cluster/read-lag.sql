@@ -21,12 +21,12 @@ select null::text as child, null::text as stream, b.lane as no, b.waiting as due
        false as paused, 0 as nodes, 0 as heartbeats, null::bigint as lease_length
   from ${schema}.backlog b
 union all
-select p.child, p.stream_name, p.partition, p.due - p.position,
+select p.child, p.stream_name, p.partition, p.due - p.position + p.unresolved,
        (extract(epoch from p.age) * 1000000)::bigint, null, null, (extract(epoch from p.apply) * 1000000)::bigint,
        p.head, p.step, p.position, p.applied, p.gated, p.skipped, p.filtered, p.parked, p.discarded, p.lost,
        p.needs_rebuild, (extract(epoch from f.failed_at) * 1000000)::bigint, f.cause,
        -- statement_timestamp() precedes the view's clock, so a failure right after the event's publication counts
-       case when (p.due > p.position or p.unfilled > 0) and f.failed_at > pg_catalog.statement_timestamp() - p.age
+       case when (p.due > p.position or p.unfilled > 0 or p.unresolved > 0) and f.failed_at > pg_catalog.statement_timestamp() - p.age
             then f.failed_at > (select k.advanced_at from ${schema}.cursor k
                                  where k.attachment = p.attachment and k.partition = p.partition and k.step = p.step)
             else false end,

@@ -8,11 +8,13 @@ import dev.fanout.Status;
 import dev.fanout.documents.internal.capture.TriggerScript;
 import dev.fanout.documents.internal.monitor.DefinitionMonitor;
 import dev.fanout.documents.internal.sql.Keys;
+import dev.fanout.spi.internal.DocumentChanges;
 import java.util.List;
 import java.util.Optional;
 
-/** Delivers the changes that triggers record. The engine's periodic check of its store runs the {@link DefinitionMonitor}. */
-public final class ChangeProjection implements Projection {
+/** Resolves the change table, and the stream of changes, which carries barriers and what triggers appended before schema
+ * version 28. The engine's periodic check of its store runs the {@link DefinitionMonitor}. */
+public final class ChangeProjection implements Projection, DocumentChanges.Resolver {
 
     private final ChangeResolver resolver;
     private final DefinitionMonitor monitor;
@@ -32,6 +34,7 @@ public final class ChangeProjection implements Projection {
     public List<Outcome> apply(List<Event> batch) {
         if (batch.stream().anyMatch(event -> event.type().equals(ChangeResolver.BARRIER))) {
             monitor.checkForBarrier();
+            resolver.drainTable();
         }
         return resolver.apply(
                 batch,
@@ -39,6 +42,16 @@ public final class ChangeProjection implements Projection {
                         ? new ChangeResolver.Change(TriggerScript.UNREADABLE, List.of())
                         : new ChangeResolver.Change(
                                 event.type(), Keys.parse(event.payload().json())));
+    }
+
+    @Override
+    public String definition() {
+        return resolver.definition();
+    }
+
+    @Override
+    public DocumentChanges.Batch resolveBatch(boolean muteWriters) {
+        return resolver.applyTable(muteWriters);
     }
 
     /** There is nothing to empty. The monitor sees the child's new epoch and starts a refresh. */

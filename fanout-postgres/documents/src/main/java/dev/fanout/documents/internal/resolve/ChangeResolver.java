@@ -11,6 +11,7 @@ import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.runtime.RefreshQueue;
 import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.spi.internal.DocumentChanges.Batch;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
 /**
@@ -47,8 +49,67 @@ public final class ChangeResolver {
 
     private final OpenDefinition context;
 
+    /** The time spent on the change table since a batch last emptied it. */
+    private final AtomicLong backlogNanos = new AtomicLong();
+
     public ChangeResolver(OpenDefinition context) {
         this.context = context;
+    }
+
+    String definition() {
+        return context.name();
+    }
+
+    /** Resolves all rows of the change table that are committed now. */
+    void drainTable() {
+        Batch batch;
+        do {
+            batch = applyTable(false);
+        } while (batch == Batch.FULL);
+    }
+
+    /** Resolves one batch of the change table in one transaction. */
+    Batch applyTable(boolean muteWriters) {
+        long start = System.nanoTime();
+        boolean late = backlogNanos.get() > LONGEST_DELIVERY.toNanos();
+        try {
+            AnalyzedDefinition plan = context.plan();
+            Batch batch = context.call(tx -> take(tx, plan, muteWriters, late));
+            long spent = System.nanoTime() - start;
+            backlogNanos.updateAndGet(before -> batch == Batch.FULL ? before + spent : 0);
+            return batch;
+        } catch (RuntimeException e) {
+            throw context.outage(e);
+        }
+    }
+
+    /** A transaction's rows arrive as one change per dependency, so an import row by row counts as a bulk statement. */
+    private Batch take(Connection tx, AnalyzedDefinition plan, boolean muteWriters, boolean late) throws Exception {
+        record Taken(Change change, boolean more) {}
+        int page = context.definition().pageSize;
+        List<Taken> taken = Sql.query(
+                tx,
+                context.sql().get("take-changes"),
+                row -> new Taken(
+                        new Change(row.getString("dependency"), Sql.strings(row, "keys")), row.getBoolean("more")),
+                muteWriters,
+                context.name(),
+                context.name(),
+                late ? Integer.MAX_VALUE : page);
+        if (taken.isEmpty()) {
+            return Batch.EMPTY;
+        }
+        List<Change> changes = taken.stream().map(Taken::change).toList();
+        int bulkLimit = countKeys(changes, true) > page ? BULK_KEYS : Integer.MAX_VALUE;
+        resolve(tx, plan, changes, late && countKeys(changes, false) > page ? 0 : bulkLimit);
+        return taken.get(0).more() ? Batch.FULL : Batch.LAST;
+    }
+
+    private static int countKeys(List<Change> changes, boolean bulk) {
+        return changes.stream()
+                .mapToInt(change -> change.keys().size())
+                .filter(size -> (size > BULK_KEYS) == bulk)
+                .sum();
     }
 
     /** Applies a batch in short transactions. An exception from the reader fails the batch. */

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.engine;
+
+import dev.fanout.internal.cluster.Resource;
+import dev.fanout.internal.cursor.CursorContext;
+import dev.fanout.internal.runtime.Backoff;
+import dev.fanout.internal.runtime.CallWatchdog;
+import dev.fanout.internal.runtime.FailureText;
+import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.runtime.Worker;
+import dev.fanout.spi.Distances.Failed;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.internal.DocumentChanges;
+import dev.fanout.spi.internal.DocumentChanges.Batch;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a {@link DocumentChanges.Resolver} between the steps of its child's cursor, and so under the child's lease.
+ *
+ * <p>A notification starts a batch at once. While batches follow each other closely, they make writers skip NOTIFY, which
+ * would serialize their commits. After such a batch, or after finding changes without a notification, the worker polls at
+ * intervals that double up to the poll interval. A writer that did not notify therefore waits about as long as it took to
+ * commit, and never longer than the poll interval.
+ */
+final class DocumentChangeWorker implements Worker {
+
+    private static final SanitizingLogger LOG = SanitizingLogger.of(DocumentChangeWorker.class);
+    private static final long SHORTEST_PAUSE = Duration.ofMillis(2).toNanos();
+
+    private final Worker cursor;
+
+    /** Null if a wrapper hides the store's extensions. Each poll then runs the resolver. */
+    private final @Nullable DocumentChanges changes;
+
+    private final DocumentChanges.Resolver resolver;
+    private final Lease lease;
+    private final Resource.PartitionResource<?> child;
+    private final CursorContext context;
+    private final Runnable signal;
+    private final Backoff backoff;
+    private final AtomicBoolean expected = new AtomicBoolean();
+
+    private long dueAt;
+    private long busyUntil;
+    private long pause = SHORTEST_PAUSE;
+    private int failures;
+
+    DocumentChangeWorker(
+            Worker cursor,
+            @Nullable DocumentChanges changes,
+            DocumentChanges.Resolver resolver,
+            Lease lease,
+            Resource.PartitionResource<?> child,
+            CursorContext context,
+            Runnable signal) {
+        this.cursor = cursor;
+        this.changes = changes;
+        this.resolver = resolver;
+        this.lease = lease;
+        this.child = child;
+        this.context = context;
+        this.signal = signal;
+        this.backoff = new Backoff(context.platform(), Duration.ofMillis(100), Duration.ofSeconds(5));
+        this.dueAt = now();
+        this.busyUntil = dueAt;
+    }
+
+    /** Thread-safe. */
+    void notified(String definition) {
+        if (definition.equals(resolver.definition())) {
+            expected.set(true);
+            signal.run();
+        }
+    }
+
+    @Override
+    public NextStep step() throws Exception {
+        if (!context.leaseGuard().holds(lease)) {
+            return cursor.step();
+        }
+        boolean due = now() - dueAt >= 0 || (failures == 0 && expected.get());
+        if (due) {
+            poll();
+        }
+        NextStep next = cursor.step();
+        return next.orSooner(new NextStep(Math.max(0, dueAt - now()), !due || failures > 0));
+    }
+
+    private void poll() {
+        boolean announced = expected.getAndSet(false);
+        if (!announced && changes != null && !changes.exist(resolver.definition())) {
+            failures = 0;
+            schedule(2 * pause);
+            return;
+        }
+        boolean busy = now() - busyUntil < 0;
+        Batch batch;
+        try {
+            batch = resolve(busy);
+        } catch (RuntimeException | Error failure) {
+            backOff(failure);
+            return;
+        }
+        failures = 0;
+        schedule(busy || (!announced && batch != Batch.EMPTY) ? SHORTEST_PAUSE : 2 * pause);
+        if (batch != Batch.EMPTY) {
+            busyUntil = now() + SHORTEST_PAUSE;
+            if (busy || batch == Batch.FULL) {
+                dueAt = now();
+            }
+        }
+    }
+
+    private Batch resolve(boolean busy) {
+        try (CallWatchdog watchdog =
+                CallWatchdog.unreported(context.platform(), context.settings().handlerTimeout())) {
+            watchdog.begin();
+            try {
+                return resolver.resolveBatch(busy);
+            } finally {
+                watchdog.end();
+            }
+        }
+    }
+
+    private void schedule(long nanos) {
+        pause = Math.min(
+                nanos, NextStep.after(context.settings().pollInterval()).nanos());
+        dueAt = now() + pause;
+    }
+
+    private void backOff(Throwable failure) {
+        String name = child.attachment().child();
+        int partition = child.partition().partition();
+        if (++failures == 1) {
+            LOG.warn("child={} cannot resolve changes, and keeps trying", name, failure);
+        }
+        Duration delay = backoff.delay(failures);
+        dueAt = now() + delay.toNanos();
+        context.failureBuffer().add(new Failed(child.attachment().no(), partition, FailureText.full(failure)));
+        context.listener().failed(name, partition, failures, failure, delay);
+    }
+
+    private long now() {
+        return context.platform().nanoTime();
+    }
+
+    @Override
+    public Duration pause(Duration standard) {
+        return cursor.pause(standard);
+    }
+
+    @Override
+    public void finish() {
+        cursor.finish();
+    }
+
+    @Override
+    public String name() {
+        return cursor.name();
+    }
+}
