@@ -19,6 +19,7 @@ import dev.fanout.documents.internal.resolve.ChangeProjection;
 import dev.fanout.documents.internal.resolve.ChangeResolver;
 import dev.fanout.documents.internal.resolve.EventProjection;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
+import dev.fanout.documents.internal.runtime.Transactions;
 import dev.fanout.documents.internal.sql.Keys;
 import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.postgres.SqlFailedException;
@@ -277,6 +278,17 @@ public final class Documents {
     }
 
     /**
+     * Lets row-level security decide which rows the documents contain. A row that a policy hides from the node's role
+     * counts as deleted, and a changed policy refreshes all documents within the {@linkplain #deletionLimit deletion
+     * limit}. By default, fanout loads nothing while a policy can hide rows, and reports the table.
+     *
+     * @return the definition
+     */
+    public Documents allowRowSecurity() {
+        return with(copy -> copy.allowRowSecurity = true);
+    }
+
+    /**
      * Labels the version of a loader. A new label refreshes all documents, as a changed view or query does.
      *
      * @param revision any text; empty by default
@@ -384,7 +396,8 @@ public final class Documents {
      */
     public AuditSource auditSource(DataSource dataSource) {
         definition.requireSource();
-        return new ShadowAuditSource(definition, Objects.requireNonNull(dataSource, "dataSource"));
+        return new ShadowAuditSource(
+                Transactions.withCheckedLoader(definition), Objects.requireNonNull(dataSource, "dataSource"));
     }
 
     /**
@@ -397,7 +410,7 @@ public final class Documents {
      */
     public DocumentStream declare(FanoutBuilder<Connection> builder) {
         definition.requireComplete();
-        OpenDefinition context = new OpenDefinition(definition);
+        OpenDefinition context = new OpenDefinition(Transactions.withCheckedLoader(definition));
         ChangeResolver resolver = new ChangeResolver(context);
         UnaryOperator<StreamSpec> temporary =
                 s -> s.retention(CHANGES_RETENTION).history(HistoryPolicy.window(CHANGES_RETENTION));

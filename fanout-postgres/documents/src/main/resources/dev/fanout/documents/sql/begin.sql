@@ -1,6 +1,16 @@
 -- Prepares a transaction that loads documents. Must be its first statement.
 -- Under READ COMMITTED, a load that follows the lock sees all that earlier holders saw. UTC makes a document the same on every node.
 -- The idle timeout frees the definition's lock if this node freezes.
+--
+-- With row_security off, a statement fails if any policy applies to it, even USING (true). So the setting stays on in a database
+-- that has such a policy. The first column is then true, and the caller must run find-filtered-tables before it commits.
+-- Parameters: 1 whether policies may filter rows · 2 idle timeout
 set transaction isolation level read committed;
-select pg_catalog.set_config('timezone', 'UTC', true), pg_catalog.set_config('jit', 'off', true),
+select case when ?::boolean then false
+            else pg_catalog.set_config('row_security', exists (
+                     select from pg_catalog.pg_policy p
+                      where p.polpermissive and p.polcmd in ('r', '*')
+                        and case when p.polqual::text like '{CONST %' then pg_catalog.pg_get_expr(p.polqual, 0) = 'true' end
+                 )::text, true)::boolean end,
+       pg_catalog.set_config('timezone', 'UTC', true), pg_catalog.set_config('jit', 'off', true),
        pg_catalog.set_config('idle_in_transaction_session_timeout', ?, true)

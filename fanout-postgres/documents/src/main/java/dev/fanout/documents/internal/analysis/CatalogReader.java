@@ -6,6 +6,8 @@ import dev.fanout.documents.internal.capture.InstalledTrigger;
 import dev.fanout.documents.internal.capture.TableColumns;
 import dev.fanout.documents.internal.capture.TriggerScript;
 import dev.fanout.documents.internal.sql.Column;
+import dev.fanout.documents.internal.sql.DriverModes;
+import dev.fanout.documents.internal.sql.Keys;
 import dev.fanout.documents.internal.sql.Sql;
 import java.sql.Connection;
 import java.sql.ParameterMetaData;
@@ -18,8 +20,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -118,6 +122,14 @@ public final class CatalogReader {
 
     /** Returns for each parameter whether the server expects an array. */
     public List<Boolean> parameters(String from) throws SQLException {
+        if (DriverModes.inlinesParameters(tx, sql)) {
+            Map<String, String> values = Map.of(
+                    "statement",
+                    Keys.name("fanout", UUID.randomUUID().toString()),
+                    "from",
+                    Sql.withNumberedParameters(from));
+            return Sql.queryAfterCommand(tx, sql.fill("describe-parameters", values), row -> row.getBoolean(1));
+        }
         try (PreparedStatement statement = tx.prepareStatement("select from " + from + " d")) {
             ParameterMetaData parameters = statement.getParameterMetaData();
             List<Boolean> arrays = new ArrayList<>();

@@ -9,6 +9,8 @@ import dev.fanout.documents.internal.analysis.DefinitionAnalyzer;
 import dev.fanout.documents.internal.analysis.DocumentQuery;
 import dev.fanout.documents.internal.definition.Definition;
 import dev.fanout.documents.internal.load.DocumentReader;
+import dev.fanout.documents.internal.runtime.Transactions;
+import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -68,16 +70,17 @@ public final class ShadowAuditSource implements AuditSource {
             boolean autoCommit = tx.getAutoCommit();
             tx.setAutoCommit(false);
             try {
-                Sql.run(tx, sql.get("begin"), "60s");
-                DocumentQuery source = described;
-                if (source == null) {
-                    source = new DefinitionAnalyzer(definition, sql, tx).source();
-                    described = source;
-                }
-                return read.from(new DocumentReader(definition, source, this::codec, tx));
+                return new Transactions(definition, sql).run(tx, unused -> {
+                    DocumentQuery source = described;
+                    if (source == null) {
+                        source = new DefinitionAnalyzer(definition, sql, tx).source();
+                        described = source;
+                    }
+                    return read.from(new DocumentReader(definition, source, this::codec, tx));
+                });
             } catch (SQLException e) {
                 described = null;
-                throw e;
+                throw Failures.isDenied(e) ? new SQLException(Failures.describe(e), e.getSQLState(), e) : e;
             } finally {
                 if (!tx.isClosed()) {
                     tx.rollback();

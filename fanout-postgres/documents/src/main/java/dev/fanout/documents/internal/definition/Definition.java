@@ -52,6 +52,7 @@ public final class Definition {
     public List<String> idColumns = List.of("id");
     public String revision = "";
     public boolean installTriggers;
+    public boolean allowRowSecurity;
     public int pageSize = 500;
     public int refreshRate = Integer.MAX_VALUE;
     public double deletionLimit = 0.1;
@@ -74,6 +75,7 @@ public final class Definition {
         copy.idColumns = idColumns;
         copy.revision = revision;
         copy.installTriggers = installTriggers;
+        copy.allowRowSecurity = allowRowSecurity;
         copy.pageSize = pageSize;
         copy.refreshRate = refreshRate;
         copy.deletionLimit = deletionLimit;

@@ -35,6 +35,7 @@ public final class DefinitionMonitor {
 
     /** Updates this node's plan and takes the lock with it, which shows whether nodes disagree about the definition. */
     public static void announce(OpenDefinition context) {
+        context.access().enable();
         context.replan();
         AnalyzedDefinition plan = context.plan();
         context.call(tx -> {
@@ -59,6 +60,7 @@ public final class DefinitionMonitor {
     }
 
     public void check() {
+        context.access().enable();
         Optional<String> fault;
         try {
             fault = context.replan();
@@ -116,6 +118,10 @@ public final class DefinitionMonitor {
                         .sum();
                 cursors.add(child.name() + ":" + child.epoch() + ":" + missed);
             }
+        }
+        if (context.access().isDenied()) {
+            // Causes a refresh once access returns, because an earlier release may have loaded through the policy.
+            cursors.add("access denied");
         }
         return cursors;
     }

@@ -24,6 +24,8 @@ public final class OpenDefinition {
 
     private final Definition definition;
     private final Sql sql;
+    private final Transactions transactions;
+    private final AccessCheck access;
     private volatile @Nullable Fanout<Connection> fanout;
     private volatile @Nullable AnalyzedDefinition plan;
 
@@ -36,6 +38,8 @@ public final class OpenDefinition {
     public OpenDefinition(Definition definition) {
         this.definition = definition;
         this.sql = new Sql(definition.schema);
+        this.transactions = new Transactions(definition, sql);
+        this.access = new AccessCheck(this, transactions);
     }
 
     public Definition definition() {
@@ -44,6 +48,10 @@ public final class OpenDefinition {
 
     public String name() {
         return definition.name;
+    }
+
+    public AccessCheck access() {
+        return access;
     }
 
     public Sql sql() {
@@ -94,23 +102,21 @@ public final class OpenDefinition {
                 return Optional.of(Failures.message(refused));
             }
         }
-        return Optional.empty();
+        return access.fault(plan());
     }
 
     private AnalyzedDefinition analyze() {
-        return call(tx -> new DefinitionAnalyzer(definition, sql, tx).analyze());
+        return call(tx -> transactions.describe(tx, unused -> new DefinitionAnalyzer(definition, sql, tx).analyze()));
     }
 
     /** Runs work in a READ COMMITTED transaction. */
     public <R> R call(Work<R> work) {
         try {
-            return fanout().inTransaction(tx -> {
-                Sql.run(tx, sql.get("begin"), definition.loader == null ? "15s" : "60s");
-                return work.run(tx);
-            });
+            return fanout().inTransaction(tx -> transactions.run(tx, work));
         } catch (RuntimeException e) {
             throw e;
         } catch (SQLException e) {
+            access.recheckIfDenied(e);
             String what = "working on documents " + name();
             throw Failures.stateClass(e).equals("08")
                     ? new StoreUnavailableException(what + ": " + Failures.describe(e), e)

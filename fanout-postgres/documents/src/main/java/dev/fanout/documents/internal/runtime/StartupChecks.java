@@ -34,6 +34,7 @@ final class StartupChecks {
             checkDuplicates(tx);
             return true;
         });
+        context.access().requireIfNew(plan);
         if (definition.installTriggers) {
             plan.triggers().forEach(new TriggerInstaller(context)::install);
         }
@@ -83,6 +84,7 @@ final class StartupChecks {
         try {
             Sql.script(tx, "set local statement_timeout = '5s'");
             duplicates = Sql.texts(tx, plan.source().duplicate());
+            tx.rollback(before);
         } catch (SQLException slowOrFailing) {
             tx.rollback(before);
             return;

@@ -10,9 +10,14 @@ import java.sql.SQLTransientException;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.postgresql.util.PSQLException;
+import org.postgresql.util.ServerErrorMessage;
 
 /** Tells the failure of one document from a failure of all, and describes failures without the data that caused them. */
 public final class Failures {
+
+    /** The SQLSTATE of a missing privilege, and of a read that row-level security would filter. */
+    public static final String DENIED = "42501";
 
     /** SQLSTATE classes of the connection, the transaction or the server. A later attempt can succeed. */
     private static final Set<String> TRANSIENT = Set.of("08", "25", "40", "53", "55", "57", "58");
@@ -56,9 +61,26 @@ public final class Failures {
         }
         line = FanoutException.oneLine(line.substring(0, Math.min(line.length(), MAX_LENGTH)));
         if (sql != null) {
-            return line.replaceFirst("^ERROR: ", "") + " (SQLSTATE " + sql.getSQLState() + ")";
+            return line.replaceFirst("^ERROR: ", "") + " (SQLSTATE " + sql.getSQLState() + ")" + rowSecurityRemedy(sql);
         }
         return failure instanceof FanoutException ? line : failure.getClass().getName() + ": " + line;
+    }
+
+    public static boolean isDenied(Throwable failure) {
+        SQLException sql = find(failure, SQLException.class);
+        return sql != null && DENIED.equals(sql.getSQLState());
+    }
+
+    /** The server's message may be translated, but the name of its routine is not. */
+    private static String rowSecurityRemedy(SQLException failure) {
+        ServerErrorMessage server = failure instanceof PSQLException driver ? driver.getServerErrorMessage() : null;
+        boolean filtered = server == null
+                ? message(failure).contains("row-level security")
+                : "check_enable_rls".equals(server.getRoutine());
+        return filtered
+                ? "; give the role that reads the table (for a view, its owner) BYPASSRLS or a policy USING (true),"
+                        + " or call allowRowSecurity() (in Spring, set allow-row-security) to publish only the visible rows"
+                : "";
     }
 
     public static String message(Throwable failure) {

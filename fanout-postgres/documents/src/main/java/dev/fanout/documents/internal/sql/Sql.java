@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -24,9 +25,9 @@ import org.jspecify.annotations.Nullable;
 /** Loads this module's statements and runs SQL. A collection is bound as an array whose type the server infers. */
 public final class Sql {
 
-    /** Matches a string, a quoted name, a comment or a question mark. */
+    /** Matches a string, a quoted name, a comment or up to two question marks. */
     private static final Pattern TOKEN = Pattern.compile(
-            "(?s)\\b[eE]'(?:[^'\\\\]++|\\\\.|'')*+'|'[^']*+'|\"[^\"]*+\"|--[^\\n]*+|/\\*.*?\\*/|(\\$\\w*\\$).*?\\1|\\?");
+            "(?s)\\b[eE]'(?:[^'\\\\]++|\\\\.|'')*+'|'[^']*+'|\"[^\"]*+\"|--[^\\n]*+|/\\*.*?\\*/|(\\$\\w*\\$).*?\\1|\\?\\??");
 
     private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{(\\w+)}");
 
@@ -78,13 +79,29 @@ public final class Sql {
             throws SQLException {
         try (PreparedStatement statement = tx.prepareStatement(sql)) {
             bind(statement, parameters);
-            try (ResultSet rows = statement.executeQuery()) {
-                List<R> result = new ArrayList<>();
-                while (rows.next()) {
-                    result.add(mapper.read(rows));
-                }
-                return result;
+            return read(statement.executeQuery(), mapper);
+        }
+    }
+
+    /** Runs several statements together, and returns the rows of the second. */
+    public static <R> List<R> queryAfterCommand(Connection tx, String sql, Row<R> mapper, Object... parameters)
+            throws SQLException {
+        try (PreparedStatement statement = tx.prepareStatement(sql)) {
+            bind(statement, parameters);
+            statement.setFetchSize(0);
+            statement.execute();
+            statement.getMoreResults();
+            return read(statement.getResultSet(), mapper);
+        }
+    }
+
+    private static <R> List<R> read(ResultSet rows, Row<R> mapper) throws SQLException {
+        try (rows) {
+            List<R> result = new ArrayList<>();
+            while (rows.next()) {
+                result.add(mapper.read(rows));
             }
+            return result;
         }
     }
 
@@ -139,9 +156,19 @@ public final class Sql {
         return "(" + query.strip().replaceFirst(";$", "") + "\n)";
     }
 
+    /** Replaces the driver's parameters with the server's: {@code $1}, {@code $2} and so on. */
+    public static String withNumberedParameters(String sql) {
+        AtomicInteger count = new AtomicInteger();
+        return TOKEN.matcher(sql)
+                .replaceAll(token -> Matcher.quoteReplacement(
+                        token.group().equals("?") ? "$" + count.incrementAndGet() : token.group()));
+    }
+
     /** Doubles the question marks of operators, which the driver would take for parameters. */
     public static String withoutParameters(String sql) {
         return TOKEN.matcher(sql)
-                .replaceAll(token -> token.group().equals("?") ? "??" : Matcher.quoteReplacement(token.group()));
+                .replaceAll(token -> token.group().startsWith("?")
+                        ? token.group().repeat(2)
+                        : Matcher.quoteReplacement(token.group()));
     }
 }

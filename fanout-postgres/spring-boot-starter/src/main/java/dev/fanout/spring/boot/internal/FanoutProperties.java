@@ -116,6 +116,7 @@ public record FanoutProperties(
      * @param idColumns Columns of the view or query that identify a document.
      * @param unwatched Tables that never change, and functions that read only watched tables.
      * @param installTriggers Whether to install missing and outdated triggers at startup.
+     * @param allowRowSecurity Whether row-level security may hide rows from the documents.
      * @param revision Label whose change refreshes all documents.
      * @param pageSize Number of documents that one query loads.
      * @param refreshRate Maximum number of documents that a refresh loads per second. By default no limit.
@@ -130,6 +131,7 @@ public record FanoutProperties(
             @DefaultValue("id") List<String> idColumns,
             @DefaultValue List<String> unwatched,
             @DefaultValue("false") boolean installTriggers,
+            @DefaultValue("false") boolean allowRowSecurity,
             @Nullable String revision,
             @DefaultValue("500") int pageSize,
             @Nullable Integer refreshRate,

@@ -38,6 +38,7 @@ final class DocumentMapping {
         set(".query", from.query(), Documents::query);
         set(".id-columns", from.idColumns(), (to, columns) -> to.idColumns(array(columns)));
         set(".unwatched", from.unwatched(), (to, names) -> names.isEmpty() ? to : to.unwatched(array(names)));
+        set(".allow-row-security", from.allowRowSecurity(), (to, allowed) -> allowed ? to.allowRowSecurity() : to);
         set(".revision", from.revision(), Documents::revision);
         set(".page-size", from.pageSize(), Documents::pageSize);
         set(".refresh-rate", from.refreshRate(), Documents::refreshRate);

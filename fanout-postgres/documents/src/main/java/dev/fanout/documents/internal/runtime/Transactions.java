@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.runtime;
+
+import dev.fanout.documents.internal.definition.Definition;
+import dev.fanout.documents.internal.sql.DriverModes;
+import dev.fanout.documents.internal.sql.Failures;
+import dev.fanout.documents.internal.sql.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.StringJoiner;
+
+/**
+ * Prepares a definition's transactions, and fails those that read through row-level security. A hidden row looks like a
+ * deleted one, so a policy could otherwise empty the stores.
+ *
+ * <p>Normally {@code row_security = off} lets the server reject such a read. That would also reject a role whose policy is
+ * {@code USING (true)}. In a database with such a policy, this class instead checks the tables that the transaction has
+ * locked, before it commits. Those locks keep the policies from changing between the read and the check.
+ */
+public final class Transactions {
+
+    private final Definition definition;
+    private final Sql sql;
+
+    public Transactions(Definition definition, Sql sql) {
+        this.definition = definition;
+        this.sql = sql;
+    }
+
+    /** Returns a definition whose loader fails if a policy filters a declared table, whichever connection it reads from. */
+    public static Definition withCheckedLoader(Definition definition) {
+        Definition.Loader loader = definition.loader;
+        if (loader == null) {
+            return definition;
+        }
+        Transactions transactions = new Transactions(definition, new Sql(definition.schema));
+        Definition checked = definition.copy();
+        checked.loader = (ids, tx) -> {
+            Map<String, ?> documents = loader.load(ids, tx);
+            transactions.checkLoaderTables(tx);
+            return documents;
+        };
+        return checked;
+    }
+
+    /** Runs work in a transaction that has run no statement yet. The caller ends it. */
+    public <R> R run(Connection tx, OpenDefinition.Work<R> work) throws Exception {
+        boolean needsCheck = DriverModes.begin(
+                        tx,
+                        sql.get("begin"),
+                        row -> row.getBoolean(1),
+                        definition.allowRowSecurity,
+                        definition.loader == null ? "15s" : "60s")
+                .get(0);
+        R result = work.run(tx);
+        if (needsCheck) {
+            requireUnfiltered(tx, Sql.texts(tx, sql.get("read-locked-relations")), declaredSql());
+        }
+        return result;
+    }
+
+    /** Exempts work that only describes queries, and rolls it back. */
+    <R> R describe(Connection tx, OpenDefinition.Work<R> work) throws Exception {
+        Savepoint before = tx.setSavepoint();
+        Sql.run(tx, sql.get("allow-row-security"));
+        R result = work.run(tx);
+        tx.rollback(before);
+        return result;
+    }
+
+    /** Assumes that a loader reads the declared tables with the node's role. */
+    void checkLoaderTables(Connection tx) throws SQLException {
+        if (definition.loader != null && !definition.allowRowSecurity) {
+            List<String> names = new ArrayList<>(definition.unwatched);
+            definition.tables.forEach(table -> names.add(table.name()));
+            requireUnfiltered(tx, Sql.texts(tx, sql.get("find-secured-tables"), names), "");
+        }
+    }
+
+    private void requireUnfiltered(Connection tx, List<String> relations, String queries) throws SQLException {
+        if (relations.isEmpty()) {
+            return;
+        }
+        List<String> filtered = Sql.query(
+                tx,
+                sql.get("find-filtered-tables"),
+                row -> "table \"" + row.getString(1) + "\" from role " + row.getString(2),
+                relations,
+                queries);
+        if (!filtered.isEmpty()) {
+            throw new SQLException(
+                    "row-level security can hide rows of " + String.join(", and of ", filtered), Failures.DENIED);
+        }
+    }
+
+    private String declaredSql() {
+        StringJoiner text = new StringJoiner("\n").add(Objects.toString(definition.query, ""));
+        definition.tables.forEach(table -> text.add(Objects.toString(table.lookup(), "")));
+        definition.events.forEach(events -> text.add(Objects.toString(events.lookup(), "")));
+        return text.toString();
+    }
+}

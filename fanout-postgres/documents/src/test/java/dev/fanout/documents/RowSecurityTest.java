@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.Applied;
+import dev.fanout.AuditSource;
+import dev.fanout.StartRefusedException;
+import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs documents with a restricted role, which {@code $app} stands for. */
+@FanoutTest
+class RowSecurityTest {
+
+    private static final String QUERY = "select id, to_jsonb(name) as document from item";
+    private static final Documents ITEMS = Documents.of("item").query(QUERY).table("item", "id");
+    private static final String POLICY = "alter table item enable row level security;"
+            + " create policy tenant on item using (name = current_setting('app.org', true));";
+
+    /** Makes fanout check the policies itself, instead of turning {@code row_security} off. */
+    private static final String UNRELATED_POLICY = "create policy everything on plain using (true);";
+
+    private final TestDatabase database;
+    private final String role = "app_" + UUID.randomUUID().toString().replace("-", "");
+    private final HikariDataSource pool = new HikariDataSource();
+
+    RowSecurityTest(TestDatabase database) {
+        this.database = database;
+    }
+
+    @BeforeEach
+    void createTables() {
+        Node.reset(database);
+        execute("""
+                create role $app;
+                create table item (id int primary key, name text) partition by range (id);
+                create table item_rest partition of item default;
+                insert into item select i, 'old' from generate_series(1, 20) i;
+                create table plain as select id from item;
+                create view listing as %s;
+                create function name_of(int) returns jsonb language plpgsql stable
+                    as 'begin return (select to_jsonb(name) from item where id = $1); end';
+                create view computed as select id, name_of(id) as document from plain;
+                grant all on all tables in schema public, fanout to $app;
+                grant all on all sequences in schema fanout to $app;
+                grant all on all functions in schema fanout to $app;
+                grant usage on schema fanout to $app
+                """.formatted(QUERY));
+        pool.setDataSource(database.dataSource());
+        pool.setConnectionInitSql("set role " + role);
+        pool.setMaximumPoolSize(5);
+        pool.setMinimumIdle(0);
+    }
+
+    @AfterEach
+    void dropRole() {
+        pool.close();
+        execute("drop owned by $app cascade; drop role $app");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            query      | true  | ''
+            query      | false | alter role $app bypassrls
+            query      | false | alter table item owner to $app
+            query      | true  | alter table item owner to $app, force row level security
+            query      | false | create policy a on item to $app using (true)
+            query      | true  | create policy a on item to pg_monitor using (true)
+            query      | true  | create policy a on item using (true); create policy b on item as restrictive using (id > 1)
+            query      | false | alter table item disable row level security; alter table item_rest enable row level security
+            listing    | false | ''
+            listing    | true  | alter view listing owner to $app
+            listing    | true  | alter view listing set (security_invoker = on)
+            mixed      | true  | ''
+            computed   | true  | ''
+            computed   | false | alter function name_of security definer
+            loader     | true  | ''
+            connection | true  | ''
+            connection | false | create policy a on item to $app using (true)
+            """)
+    void an_audit_fails_only_if_a_policy_can_hide_rows(String source, boolean filtered, String setUp) throws Exception {
+        AuditSource audit = source(source).auditSource(pool);
+        for (String step : List.of(POLICY + setUp, UNRELATED_POLICY)) {
+            execute(step);
+            if (filtered) {
+                assertThatThrownBy(() -> audit.rows(null, 50), step)
+                        .hasMessageContainingAll("table \"item\"", "BYPASSRLS", "allowRowSecurity()");
+            } else {
+                assertThat(audit.rows(null, 50).items()).as(step).hasSize(20);
+            }
+        }
+    }
+
+    @Test
+    void a_new_definition_is_refused_if_a_policy_filters_its_query_or_a_lookup() {
+        execute(POLICY);
+        Documents lookup = source("listing").table("item", "id", "select id from item where id = any(?)");
+        for (Documents definition : List.of(ITEMS, lookup)) {
+            assertThatThrownBy(() -> new Node(pool, definition).close())
+                    .isInstanceOf(StartRefusedException.class)
+                    .hasMessageContainingAll("table \"item\"", "BYPASSRLS", "allowRowSecurity()");
+        }
+    }
+
+    @Tag("long")
+    @ParameterizedTest
+    @ValueSource(strings = {POLICY, POLICY + UNRELATED_POLICY, "revoke select on item from $app;"})
+    void lost_access_is_reported_and_deletes_nothing(String restriction) {
+        try (Node node = start(ITEMS).settled()) {
+            execute(restriction + "update item set name = 'new'");
+            awaitProblem(node);
+
+            execute("grant select on item to $app; create policy a on item to $app using (true)");
+            awaitRecovery(node);
+            assertThat(database.column("select distinct version from fanout.entity where type = 'item'"))
+                    .containsExactly("2");
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void a_definition_that_has_run_starts_with_a_problem_and_is_repaired_later() {
+        execute(POLICY + "update item set name = 'new'");
+        start(ITEMS.allowRowSecurity()).settled().close();
+        assertThat(Node.stored(database)).isEmpty();
+        try (Node node = new Node(pool, ITEMS)) {
+            awaitProblem(node);
+            execute("alter role $app bypassrls");
+            awaitRecovery(node);
+        }
+    }
+
+    private void awaitProblem(Node node) {
+        Node.eventually(() -> assertThat(database.column("select cause from fanout.document_problems"))
+                .anyMatch(cause -> cause.matches(".*table \"?item.*")));
+        assertThat(node.documents.awaitApplied("store", Node.PATIENCE)).isEqualTo(Applied.PARKED);
+    }
+
+    private void awaitRecovery(Node node) {
+        node.settled().applied();
+        assertThat(Node.stored(database)).isEqualTo(Node.rows(database, QUERY));
+        assertThat(database.column("select cause from fanout.document_problems"))
+                .isEmpty();
+    }
+
+    private Node start(Documents definition) {
+        database.execute(definition.triggerSql(database.dataSource()));
+        return new Node(pool, definition);
+    }
+
+    private Documents source(String kind) {
+        Documents named = Documents.of("item");
+        return switch (kind) {
+            case "query" -> ITEMS;
+            case "mixed" -> named.query("select id, document from listing join item using (id)");
+            case "loader" -> named.loader("select id from plain", (ids, tx) -> load(tx));
+            case "connection" ->
+                named.table("item", "id").loader("select id from plain", (ids, tx) -> {
+                    try (Connection own = pool.getConnection()) {
+                        return load(own);
+                    }
+                });
+            default -> named.view(kind);
+        };
+    }
+
+    private static Map<String, String> load(Connection connection) throws SQLException {
+        return Sql.query(connection, QUERY, row -> Map.entry(row.getString(1), row.getString(2))).stream()
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+    }
+
+    private void execute(String sql) {
+        database.execute(sql.replace("$app", role));
+    }
+}
