@@ -125,7 +125,7 @@ public final class DefinitionAnalyzer {
         }
         if (definition.loader == null) {
             Column document = column(columns, "document", subject, "select the JSON under that name");
-            if (!document.type().matches("jsonb?")) {
+            if (!document.type().matches("\"?jsonb?\"?")) {
                 throw definition.refused("column document of " + subject + " has the type " + oneLine(document.type())
                         + "; build it with jsonb_build_object, or cast it to jsonb");
             }
