@@ -5,13 +5,14 @@ import dev.fanout.Applied;
 import dev.fanout.Fanout;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
 import dev.fanout.documents.internal.await.ChangeWaiter;
+import dev.fanout.documents.internal.refresh.RefreshConditions;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.runtime.RefreshQueue;
 import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
 import java.sql.Connection;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
@@ -135,7 +136,7 @@ public final class DocumentStream {
 
     /** Loads all documents again, appends those that differ, and deletes those that the query no longer returns. */
     public void refresh() {
-        request(null, null, false);
+        request(null, false);
     }
 
     /**
@@ -144,7 +145,7 @@ public final class DocumentStream {
      * @param ids their {@linkplain Documents#id ids}
      */
     public void refresh(Collection<?> ids) {
-        request(texts(ids), null, false);
+        request(texts(ids), false);
     }
 
     /**
@@ -152,29 +153,20 @@ public final class DocumentStream {
      *
      * @param condition SQL over the columns of the view or query, such as {@code id < 1000}. It runs as written, so never
      *     build it from untrusted input
-     * @throws IllegalArgumentException if the condition is not valid SQL
+     * @throws IllegalArgumentException if the condition is not valid SQL, fails on a row or writes
      */
     public void refreshWhere(String condition) {
-        String ids = context.plan().source().ids(Objects.requireNonNull(condition, "condition"));
+        Objects.requireNonNull(condition, "condition");
+        AnalyzedDefinition plan = context.plan();
         context.call(tx -> {
-            try {
-                return Sql.texts(tx, ids + " limit 0");
-            } catch (SQLException e) {
-                if (Failures.isTransient(e)) {
-                    throw e;
-                }
-                throw new IllegalArgumentException(
-                        "documents " + name() + ": the condition fails: " + Failures.describe(e)
-                                + "; use the columns of the view or query",
-                        e);
-            }
+            new RefreshConditions(context, plan, tx).request(condition);
+            return true;
         });
-        request(null, condition, false);
     }
 
     /** Appends all documents again, changed or not. The new versions repair a store that rejects a version it has seen. */
     public void republish() {
-        request(null, null, true);
+        request(null, true);
     }
 
     /**
@@ -183,7 +175,7 @@ public final class DocumentStream {
      * @param ids their {@linkplain Documents#id ids}
      */
     public void republish(Collection<?> ids) {
-        request(texts(ids), null, true);
+        request(texts(ids), true);
     }
 
     /**
@@ -239,9 +231,9 @@ public final class DocumentStream {
                 context, Objects.requireNonNull(child, "child"), Objects.requireNonNull(timeout, "timeout"));
     }
 
-    private void request(@Nullable List<String> ids, @Nullable String condition, boolean force) {
+    private void request(@Nullable List<String> ids, boolean force) {
         context.call(tx -> {
-            new RefreshQueue(context, tx).request(ids, condition, force);
+            new RefreshQueue(context, tx).request(ids, null, force);
             return true;
         });
     }

@@ -111,7 +111,7 @@ class ProblemsTest {
     }
 
     @Test
-    void refreshes_are_requested_in_java_and_in_sql_and_a_wrong_one_can_be_cancelled() {
+    void refreshes_are_requested_in_java_and_in_sql_and_a_wrong_one_is_refused() {
         try (Node node = new Node(database.pool(6), Shop.documents()).settled()) {
             database.execute("set session_replication_role = replica; update product set name = 'unseen';"
                     + " delete from product where id = 30; reset session_replication_role");
@@ -125,10 +125,8 @@ class ProblemsTest {
             assertThatThrownBy(() -> database.text("select fanout.refresh_documents('typo')"))
                     .hasStackTraceContaining("Stored definitions: {product}");
 
-            database.text("select fanout.refresh_documents('product', condition => 'nr = 1')");
-            Node.eventually(
-                    () -> assertThat(findings()).singleElement().asString().contains("\"nr\" does not exist"));
-            database.text("select fanout.cancel_document_refresh(refresh) from fanout.document_refreshes");
+            assertThatThrownBy(() -> database.text("select fanout.refresh_documents('product', condition => 'nr = 1')"))
+                    .hasStackTraceContaining("\"nr\" does not exist");
             database.text("select fanout.refresh_documents('product')");
             node.settled();
             assertThat(Node.stored(database)).isEqualTo(Shop.expected(database));

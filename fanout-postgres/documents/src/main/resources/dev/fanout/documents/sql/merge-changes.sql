@@ -7,7 +7,7 @@ with target as (
     select o.no, sum(cardinality(o.keys)) over (order by o.no) as keys_so_far
       from ${schema}.document_job o
       join target t on o.definition = t.definition and o.no <> t.no and o.lookup is not distinct from t.lookup
-     where o.reason = 'change' and o.state = 'waiting' and o.keys is not null and o.error is null
+     where o.reason = 'change' and o.state = 'waiting' and o.keys is not null and o.error is null and o.not_before <= clock_timestamp()
 ), merged as (
     delete from ${schema}.document_job
      where state = 'waiting' and no in (select no from candidate where keys_so_far <= 200000)

@@ -33,7 +33,7 @@ public final class CatalogReader {
     /** A table or view. {@code kind} is its {@code relkind}. */
     public record Relation(long oid, String schema, String name, String kind, boolean byRow) {
 
-        String qualified() {
+        public String qualified() {
             return Sql.quote(schema) + "." + Sql.quote(name);
         }
     }

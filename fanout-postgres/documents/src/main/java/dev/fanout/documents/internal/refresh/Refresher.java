@@ -7,6 +7,7 @@ import dev.fanout.Projection;
 import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
 import dev.fanout.documents.internal.analysis.Dependency;
 import dev.fanout.documents.internal.definition.Definition;
+import dev.fanout.documents.internal.load.DeletionGuard;
 import dev.fanout.documents.internal.load.DocumentPublisher;
 import dev.fanout.documents.internal.monitor.DefinitionMonitor;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
@@ -32,8 +33,6 @@ import java.util.Optional;
  */
 public final class Refresher implements Projection {
 
-    private static final int ALWAYS_DELETED = 10;
-
     /** A delivery starts no further step after this time, so that it delays neither a shutdown nor a handover. */
     private static final Duration LONGEST_RUN = Duration.ofMillis(250);
 
@@ -42,6 +41,7 @@ public final class Refresher implements Projection {
     private final OpenDefinition context;
     private final Sql sql;
     private final RefreshThrottle throttle;
+    private volatile String storedFingerprint = "";
 
     public Refresher(OpenDefinition context) {
         this.context = context;
@@ -92,6 +92,13 @@ public final class Refresher implements Projection {
     @Override
     public Optional<String> storeId() {
         DefinitionMonitor.announce(context);
+        AnalyzedDefinition plan = context.plan();
+        if (!storedFingerprint.equals(plan.fingerprint())) {
+            storedFingerprint = context.call(tx -> {
+                new RefreshConditions(context, plan, tx).storeQuery();
+                return plan.fingerprint();
+            });
+        }
         return Optional.of("documents");
     }
 
@@ -114,8 +121,13 @@ public final class Refresher implements Projection {
 
     /** Runs without the definition's lock, so ordinary changes continue however long the query takes. */
     private void start(Connection tx, AnalyzedDefinition plan, Job job) throws SQLException {
+        if (job.condition() != null) {
+            new RefreshConditions(context, plan, tx).resolve(job.no());
+            return;
+        }
         Savepoint before = tx.setSavepoint();
         try {
+            Sql.run(tx, sql.get("extend-listing-timeout"), job.no());
             List<Object> arguments = new ArrayList<>();
             String ids = ids(tx, plan, job, arguments);
             Definition definition = context.definition();
@@ -129,15 +141,11 @@ public final class Refresher implements Projection {
 
     /** Returns the query of a job's ids, and adds its arguments. */
     private String ids(Connection tx, AnalyzedDefinition plan, Job job, List<Object> arguments) throws SQLException {
-        String condition = job.condition();
-        if (condition != null) {
-            return plan.source().ids(condition);
-        }
         if (job.hasKeys()) {
             Sql.run(tx, sql.get("merge-changes"), job.no());
         }
         if (!job.hasKeys()) {
-            Sql.run(tx, sql.get("merge-jobs"), context.name(), job.no(), job.no());
+            Sql.run(tx, sql.get("merge-jobs"), job.no());
         } else if (job.lookup() == null) {
             arguments.add(job.no());
             return sql.get("read-job-keys");
@@ -146,13 +154,11 @@ public final class Refresher implements Projection {
             Dependency dependency = plan.dependencies().get(job.lookup());
             if (dependency != null && dependency.lookup() != null) {
                 arguments.addAll(dependency.arguments(Sql.texts(tx, sql.get("read-job-keys"), job.no())));
-                return "select distinct id from (" + dependency.lookup() + ") found order by 1";
+                return sql.get("list-changed-ids").replace("${ids}", dependency.lookup());
             }
         }
         arguments.add(context.name());
-        return "with present as materialized (" + plan.source().ids("true")
-                + ") select id from present union all (select id from " + sql.schema()
-                + ".document_id where definition = ? except select id from present)";
+        return sql.get("list-all-ids").replace("${ids}", plan.source().ids("true"));
     }
 
     private int advance(Connection tx, AnalyzedDefinition plan, Job job) throws Exception {
@@ -164,34 +170,61 @@ public final class Refresher implements Projection {
                 job.no(),
                 job.confirmed());
         if (pages.isEmpty()) {
-            finishOrHold(tx, job);
+            finishOrHold(tx, plan, job);
             return 0;
         }
         Page page = pages.get(0);
-        DocumentPublisher publisher = new DocumentPublisher(context, plan, tx, job.force(), job.confirmed());
-        publisher.publish(page.ids());
-        if (!publisher.deferred().isEmpty()) {
-            Sql.run(tx, sql.get("defer-deletions"), job.no(), page.no(), publisher.deferred());
-        }
+        publish(tx, plan, job, page);
         Sql.run(tx, sql.get("advance-job"), page.deleting() ? 0 : page.ids().size(), job.no());
         return page.ids().size();
     }
 
-    private void finishOrHold(Connection tx, Job job) throws SQLException {
-        record Counts(long deletions, long documents) {}
-        Counts counts = Sql.query(
-                        tx,
-                        sql.get("count-deletions"),
-                        row -> new Counts(row.getLong(1), row.getLong(2)),
-                        job.no(),
-                        context.name())
-                .get(0);
-        if (counts.deletions() == 0) {
+    private void publish(Connection tx, AnalyzedDefinition plan, Job job, Page page) throws Exception {
+        DeletionGuard guard = new DeletionGuard(context, plan, tx);
+        if (job.confirmed() && !page.deleting()) {
+            guard.publish(page.ids(), job.force());
+            return;
+        }
+        DocumentPublisher publisher = new DocumentPublisher(context, plan, tx, job.force(), page.deleting());
+        publisher.publish(page.ids());
+        // Partial refreshes could otherwise delete the held documents in portions below the limit.
+        List<String> deferred = job.isComplete() ? publisher.deferred() : guard.admit(publisher.deferred());
+        if (!deferred.isEmpty()) {
+            Sql.run(tx, sql.get("defer-deletions"), job.no(), page.no(), deferred);
+        }
+    }
+
+    private void finishOrHold(Connection tx, AnalyzedDefinition plan, Job job) throws SQLException {
+        if (job.confirmed()) {
             Sql.run(tx, sql.get("finish-job"), job.no());
             return;
         }
-        boolean allowed = counts.deletions() <= context.definition().deletionLimit * (double) counts.documents()
-                || (counts.deletions() <= ALWAYS_DELETED && counts.deletions() < counts.documents());
-        Sql.run(tx, sql.get("decide-deletions"), counts.deletions(), allowed, job.no());
+        record Counts(long deletions, long documents, boolean repeatsHold) {}
+        Counts counts = Sql.query(
+                        tx,
+                        sql.get("count-deletions"),
+                        row -> new Counts(row.getLong(1), row.getLong(2), row.getBoolean(3)),
+                        job.no(),
+                        context.name())
+                .get(0);
+        boolean held = job.state().equals("held");
+        boolean allowed = !held
+                && !counts.repeatsHold()
+                && DeletionGuard.isWithinLimit(context.definition(), counts.deletions(), counts.documents());
+        if (!held
+                && !allowed
+                && !Sql.texts(tx, sql.get("await-earlier-changes"), job.no()).isEmpty()) {
+            return;
+        }
+        if (!held && job.isComplete()) {
+            Sql.run(tx, sql.get("close-count"), context.name(), job.no());
+            // A version of the definition that has been withdrawn may have stored its own query.
+            new RefreshConditions(context, plan, tx).storeQuery();
+        }
+        if (counts.deletions() == 0) {
+            Sql.run(tx, sql.get("finish-job"), job.no());
+        } else {
+            Sql.run(tx, sql.get("decide-deletions"), counts.deletions(), allowed, job.no());
+        }
     }
 }

@@ -6,7 +6,7 @@ import dev.fanout.Outcome;
 import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
 import dev.fanout.documents.internal.analysis.Dependency;
 import dev.fanout.documents.internal.capture.TriggerScript;
-import dev.fanout.documents.internal.load.DocumentPublisher;
+import dev.fanout.documents.internal.load.DeletionGuard;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.runtime.RefreshQueue;
 import dev.fanout.documents.internal.sql.Failures;
@@ -184,7 +184,7 @@ public final class ChangeResolver {
             jobs.missed();
         }
         context.lock(tx, plan);
-        new DocumentPublisher(context, plan, tx, false, true).publish(ids);
+        new DeletionGuard(context, plan, tx).publishChanges(ids);
         return true;
     }
 

@@ -27,7 +27,12 @@ public final class RefreshQueue {
             @Nullable String condition,
             boolean hasKeys,
             boolean force,
-            boolean confirmed) {}
+            boolean confirmed) {
+
+        public boolean isComplete() {
+            return !hasKeys && condition == null;
+        }
+    }
 
     private final OpenDefinition context;
     private final Connection tx;

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.load;
+
+import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
+import dev.fanout.documents.internal.analysis.CatalogReader;
+import dev.fanout.documents.internal.definition.Definition;
+import dev.fanout.documents.internal.runtime.OpenDefinition;
+import dev.fanout.documents.internal.runtime.RefreshQueue;
+import dev.fanout.documents.internal.sql.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Publishes documents for changes, retries and repairs, and keeps those from deleting what a wrong query omits. The caller
+ * holds the definition's lock.
+ *
+ * <p>A held document is never deleted here. Between a change of the query and the count of its refresh, a document is
+ * deleted if its {@linkplain RootRows row} is gone, or by a change of at most ten documents while such deletions stay
+ * within the deletion limit. The other deletions wait for the count.
+ */
+public final class DeletionGuard {
+
+    private static final int FEW = 10;
+
+    private record State(Set<String> held, boolean uncounted, long deleted, long documents, boolean bulk) {}
+
+    private final OpenDefinition context;
+    private final AnalyzedDefinition plan;
+    private final Sql sql;
+    private final Connection tx;
+
+    public DeletionGuard(OpenDefinition context, AnalyzedDefinition plan, Connection tx) {
+        this.context = context;
+        this.plan = plan;
+        this.sql = context.sql();
+        this.tx = tx;
+    }
+
+    /** Returns whether so many deletions need no confirmation. */
+    public static boolean isWithinLimit(Definition definition, long deletions, long documents) {
+        return deletions <= definition.deletionLimit * (double) documents
+                || (deletions <= FEW && deletions < documents);
+    }
+
+    /** Publishes a batch of ordinary changes. */
+    public void publishChanges(Collection<String> ids) throws Exception {
+        publish(ids, false, ids.size() <= FEW);
+    }
+
+    /** Publishes a page of a job. */
+    public void publish(Collection<String> ids, boolean force) throws Exception {
+        publish(ids, force, false);
+    }
+
+    private void publish(Collection<String> ids, boolean force, boolean small) throws Exception {
+        DocumentPublisher publisher = new DocumentPublisher(context, plan, tx, force, false);
+        publisher.publish(ids);
+        List<String> deletable = admit(publisher.deferred(), small);
+        if (!deletable.isEmpty()) {
+            new DocumentPublisher(context, plan, tx, force, true).publish(deletable);
+        }
+    }
+
+    /** Returns those of the absent documents that may be deleted now, and postpones the others. */
+    public List<String> admit(List<String> absent) throws SQLException {
+        return admit(absent, false);
+    }
+
+    private List<String> admit(List<String> absent, boolean small) throws SQLException {
+        if (absent.isEmpty()) {
+            return absent;
+        }
+        State state = Sql.query(
+                        tx,
+                        sql.get("read-guard"),
+                        row -> new State(
+                                Set.copyOf(Sql.strings(row, "held")),
+                                row.getBoolean(2),
+                                row.getLong(3),
+                                row.getLong(4),
+                                row.getBoolean(5)),
+                        absent,
+                        context.name())
+                .get(0);
+        Set<String> refused = new HashSet<>(state.held());
+        if (context.definition().deletionLimit < 1 && (state.uncounted() || isPlanOutdated())) {
+            refused.addAll(refuseUnverified(without(absent, refused), state, small));
+        }
+        if (!refused.isEmpty()) {
+            Sql.run(tx, sql.get("postpone-deletions"), context.name(), refused, refused.equals(state.held()));
+            new RefreshQueue(context, tx).wake();
+        }
+        return without(absent, refused);
+    }
+
+    /** A replaced view takes effect at once, seconds before the monitor notices it. */
+    private boolean isPlanOutdated() throws SQLException {
+        return !new CatalogReader(sql, tx)
+                .stamp(plan.relations(), plan.functions())
+                .equals(plan.stamp());
+    }
+
+    private List<String> refuseUnverified(List<String> ids, State state, boolean small) throws SQLException {
+        List<String> doubtful = without(ids, new RootRows(context, tx).deleted(ids));
+        if (doubtful.isEmpty()
+                || !small
+                || state.bulk()
+                || !isWithinLimit(
+                        context.definition(), state.deleted() + doubtful.size(), state.deleted() + state.documents())) {
+            return doubtful;
+        }
+        Sql.run(tx, sql.get("add-unverified-deletions"), doubtful.size(), context.name());
+        return List.of();
+    }
+
+    private static List<String> without(List<String> ids, Set<String> excluded) {
+        return ids.stream().filter(id -> !excluded.contains(id)).toList();
+    }
+}

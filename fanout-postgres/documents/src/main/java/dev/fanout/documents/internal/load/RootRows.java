@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.load;
+
+import dev.fanout.documents.internal.analysis.CatalogReader;
+import dev.fanout.documents.internal.analysis.CatalogReader.Relation;
+import dev.fanout.documents.internal.definition.Definition;
+import dev.fanout.documents.internal.runtime.OpenDefinition;
+import dev.fanout.documents.internal.sql.Column;
+import dev.fanout.documents.internal.sql.Failures;
+import dev.fanout.documents.internal.sql.Keys;
+import dev.fanout.documents.internal.sql.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Recognizes a DELETE or TRUNCATE without the query, by reading the root tables: those in which the id is a unique key. */
+final class RootRows {
+
+    private final OpenDefinition context;
+    private final Connection tx;
+
+    RootRows(OpenDefinition context, Connection tx) {
+        this.context = context;
+        this.tx = tx;
+    }
+
+    /** Returns the ids that no root table has. Returns none if there is no such table, or the role cannot read one. */
+    Set<String> deleted(List<String> ids) throws SQLException {
+        Set<String> deleted = new HashSet<>(ids);
+        boolean hasRoot = false;
+        Savepoint before = tx.setSavepoint();
+        try {
+            for (Definition.Table table : context.definition().tables) {
+                Optional<String> query = table.lookup() == null ? rootQuery(table) : Optional.empty();
+                if (query.isPresent()) {
+                    hasRoot = true;
+                    Sql.texts(
+                                    tx,
+                                    query.get(),
+                                    Keys.columns(ids, table.columns().size()).toArray())
+                            .forEach(deleted::remove);
+                }
+            }
+        } catch (SQLException e) {
+            if (Failures.isTransient(e)) {
+                throw e;
+            }
+            tx.rollback(before);
+            return Set.of();
+        }
+        return hasRoot ? deleted : Set.of();
+    }
+
+    private Optional<String> rootQuery(Definition.Table table) throws SQLException {
+        Sql sql = context.sql();
+        CatalogReader catalog = new CatalogReader(sql, tx);
+        Relation relation = catalog.relation(table.name()).orElse(null);
+        if (relation == null) {
+            return Optional.empty();
+        }
+        List<Column> columns = catalog.columns(relation);
+        List<Column> key = table.columns().stream()
+                .flatMap(name -> CatalogReader.find(columns, name).stream())
+                .toList();
+        List<String> names = key.stream().map(Column::name).toList();
+        if (Sql.texts(tx, sql.get("is-root-table"), relation.oid(), names).isEmpty()) {
+            return Optional.empty();
+        }
+        List<String> quoted = names.stream().map(Sql::quote).toList();
+        String arrays = key.stream().map(column -> "?::" + column.type() + "[]").collect(Collectors.joining(", "));
+        return Optional.of(sql.get("read-root-rows")
+                .formatted(Keys.expression(quoted), relation.qualified(), String.join(", ", quoted), arrays));
+    }
+}

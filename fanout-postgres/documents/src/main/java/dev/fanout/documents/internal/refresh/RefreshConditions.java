@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.refresh;
+
+import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
+import dev.fanout.documents.internal.runtime.OpenDefinition;
+import dev.fanout.documents.internal.runtime.RefreshQueue;
+import dev.fanout.documents.internal.sql.Failures;
+import dev.fanout.documents.internal.sql.Keys;
+import dev.fanout.documents.internal.sql.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.util.List;
+
+/** Turns the condition of a refresh into ids, with no privileges that the condition's author lacks. */
+public final class RefreshConditions {
+
+    private final OpenDefinition context;
+    private final AnalyzedDefinition plan;
+    private final Sql sql;
+    private final Connection tx;
+
+    public RefreshConditions(OpenDefinition context, AnalyzedDefinition plan, Connection tx) {
+        this.context = context;
+        this.plan = plan;
+        this.sql = context.sql();
+        this.tx = tx;
+    }
+
+    /** Evaluates a condition of this process, and requests a refresh of its ids. */
+    public void request(String condition) throws SQLException {
+        try {
+            Sql.run(tx, sql.get("request-matching"), context.name(), idQuery(), condition);
+        } catch (SQLException e) {
+            boolean writes = "25006".equals(e.getSQLState());
+            boolean denied = "42501".equals(e.getSQLState());
+            if (denied || (Failures.isTransient(e) && !writes)) {
+                throw e;
+            }
+            throw new IllegalArgumentException(
+                    "documents " + context.name() + ": the condition fails: " + Failures.describe(e)
+                            + "; use the columns of the view or query",
+                    e);
+        }
+        new RefreshQueue(context, tx).wake();
+    }
+
+    /** Stores the query with which the SQL function {@code refresh_documents} evaluates conditions. */
+    void storeQuery() throws SQLException {
+        Sql.run(tx, sql.get("store-id-query"), idQuery(), plan.fingerprint(), context.name());
+    }
+
+    /** Resolves a stored condition. If it fails, its caller is gone, and a complete refresh covers whatever was meant. */
+    void resolve(long job) throws SQLException {
+        Savepoint before = tx.setSavepoint();
+        try {
+            Sql.run(tx, sql.get("resolve-condition"), idQuery(), job);
+        } catch (SQLException e) {
+            tx.rollback(before);
+            boolean mistyped = Failures.stateClass(e).equals("42");
+            Sql.run(tx, sql.get("drop-condition"), !mistyped, job);
+        }
+    }
+
+    /** The query is sent as a value, so its question marks must not be doubled as in the plan. */
+    private String idQuery() {
+        String query = context.definition().query;
+        String from = query == null ? plan.source().from() : Sql.subquery(query);
+        List<String> columns = plan.source().id().stream()
+                .map(column -> "d." + Sql.quote(column.name()))
+                .toList();
+        return sql.get("id-query").formatted(Keys.expression(columns), from, String.join(", ", columns));
+    }
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A condition runs with no privileges that its caller lacks. */
+@FanoutTest
+class RefreshConditionTest {
+
+    private final TestDatabase database;
+    private final String operator;
+    private Node node;
+
+    RefreshConditionTest(TestDatabase database) {
+        this.database = database;
+        this.operator = database.name() + "_operator";
+    }
+
+    @BeforeEach
+    void start() {
+        Node.reset(database);
+        database.execute(
+                "create table item as select generate_series(1, 3) as id, 'old' as name; create table salary (amount int); create sequence invoice");
+        Documents items = Documents.of("item")
+                .query("select id, to_jsonb(name) as document from item where not to_jsonb(name) ? 'hidden'")
+                .table("item", "id")
+                .installTriggers();
+        node = new Node(database.pool(6), items).settled();
+        database.execute("""
+                create role %1$s;
+                grant usage on schema fanout, public to %1$s;
+                grant select, insert, update, delete on all tables in schema fanout to %1$s;
+                grant usage on all sequences in schema fanout to %1$s;
+                grant execute on all functions in schema fanout to %1$s;
+                grant select on item to %1$s;
+                set session_replication_role = replica;
+                update item set name = 'new';
+                reset session_replication_role""".formatted(operator));
+    }
+
+    @AfterEach
+    void stop() {
+        node.close();
+        database.execute("drop owned by " + operator + "; drop role " + operator);
+    }
+
+    @Test
+    void a_wrong_condition_fails_for_its_caller() throws SQLException {
+        assertThatThrownBy(() -> asOperator(refresh("nextval('invoice') > 0")))
+                .hasMessageContaining("permission denied");
+        assertThatThrownBy(() -> asOperator(refresh("exists (table salary)")))
+                .hasMessageContaining("permission denied");
+        assertThatThrownBy(() -> asOperator(refresh("true)); select ((1"))).hasMessageContaining("multi-query");
+        assertThatThrownBy(() -> asOperator(refresh("nr = 1"))).hasMessageContaining("does not exist");
+        assertThatThrownBy(() -> node.documents.refreshWhere("nextval('invoice') > 0"))
+                .isInstanceOf(IllegalArgumentException.class);
+
+        asOperator(refresh("id = 1"));
+        node.documents.refreshWhere("id = 2 and document ? 'new'");
+        assertThat(refreshed()).containsExactly("1", "2");
+    }
+
+    @Test
+    void a_node_runs_a_stored_condition_only_for_a_role_with_its_privileges() throws SQLException {
+        String insert =
+                "insert into fanout.document_job (definition, reason, condition, condition_author) values ('item', 'request', '%s', session_user)";
+        database.execute(insert.formatted("id = 1"));
+        assertThat(refreshed()).containsExactly("1");
+
+        asOperator(insert.formatted("exists (table salary)"));
+        assertThat(refreshed()).containsExactly("1", "2", "3");
+
+        database.execute(insert.formatted("nr = 1"));
+        node.applied();
+    }
+
+    @Test
+    void a_stored_query_runs_with_the_privileges_of_its_weaker_author() throws SQLException {
+        asOperator("update fanout.document_definition set id_query_author = current_user");
+        database.text(refresh("id = 3"));
+        assertThat(refreshed()).containsExactly("3");
+
+        asOperator("update fanout.document_definition set id_query = 'select amount::text from salary where true'");
+        assertThatThrownBy(() -> database.text(refresh("true")))
+                .hasStackTraceContaining("permission denied for table salary");
+
+        asOperator("update fanout.document_definition set id_query_author = session_user");
+        assertThat(database.number("select count(id_query) from fanout.document_definition"))
+                .isZero();
+    }
+
+    private List<String> refreshed() {
+        node.applied();
+        return database.column("select id from store where document = '\"new\"' order by 1");
+    }
+
+    private static String refresh(String condition) {
+        return "select fanout.refresh_documents('item', condition => $$" + condition + "$$)";
+    }
+
+    private void asOperator(String sql) throws SQLException {
+        try (Connection connection = database.connect()) {
+            Sql.script(connection, "set role " + operator + "; " + sql);
+        }
+    }
+}
