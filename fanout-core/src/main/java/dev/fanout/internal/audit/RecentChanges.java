@@ -4,10 +4,10 @@ package dev.fanout.internal.audit;
 import dev.fanout.AuditSource;
 import dev.fanout.EntityRef;
 import dev.fanout.spi.Distances;
+import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.StreamPartition;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 final class RecentChanges {
 
     private static final long MAX_BYTES = 4 << 20;
+
+    /** Reading the lag takes about ten statements, and reading a cursor takes one. */
+    private static final int MAX_CURSOR_READS = 8;
 
     private final AuditContext context;
     private final Comparison comparison;
@@ -69,25 +72,21 @@ final class RecentChanges {
     }
 
     private void addDelivered(Attachment child, int limit, Set<EntityRef> entities, Map<Integer, Long> positions) {
-        List<Distances.Place> moved = new ArrayList<>();
-        for (Distances.Place place : context.store().distances().read().places()) {
-            if (place.child().equals(child.child())) {
-                positions.put(place.partition(), place.cursor().position());
-                if (place.cursor().position() > checkedUpTo.getOrDefault(place.partition(), 0L)) {
-                    moved.add(place);
-                }
-            }
-        }
+        positions.putAll(readPositions(child));
+        List<Integer> moved = positions.keySet().stream()
+                .filter(partition -> positions.getOrDefault(partition, 0L) > checkedUpTo.getOrDefault(partition, 0L))
+                .sorted()
+                .toList();
         firstPartition = moved.isEmpty() ? 0 : (firstPartition + 1) % moved.size();
         for (int i = 0; i < moved.size() && entities.size() < limit; i++) {
-            Distances.Place place = moved.get((firstPartition + i) % moved.size());
-            long end = place.cursor().position();
+            int partition = moved.get((firstPartition + i) % moved.size());
+            long end = positions.getOrDefault(partition, 0L);
             int share = Math.max(1, (limit - entities.size()) / (moved.size() - i));
-            long from = Math.max(checkedUpTo.getOrDefault(place.partition(), 0L), end - share);
+            long from = Math.max(checkedUpTo.getOrDefault(partition, 0L), end - share);
             context.store()
                     .log()
                     .read(
-                            new StreamPartition(child.stream(), place.partition()),
+                            new StreamPartition(child.stream(), partition),
                             from,
                             (int) (end - from),
                             MAX_BYTES,
@@ -95,5 +94,26 @@ final class RecentChanges {
                     .records()
                     .forEach(record -> entities.add(record.event().entity()));
         }
+    }
+
+    private Map<Integer, Long> readPositions(Attachment child) {
+        Layout layout = context.layout().get();
+        Layout.PartitionSet set =
+                layout.reading(layout.attachment(child.child()).orElse(child));
+        Map<Integer, Long> positions = new HashMap<>();
+        if (set.size() <= MAX_CURSOR_READS) {
+            for (int partition = set.first(); partition < set.end(); partition++) {
+                positions.put(
+                        partition,
+                        context.store().cursors().cursor(child, partition).position());
+            }
+        } else {
+            for (Distances.Place place : context.store().distances().read().places()) {
+                if (place.child().equals(child.child())) {
+                    positions.put(place.partition(), place.cursor().position());
+                }
+            }
+        }
+        return positions;
     }
 }
