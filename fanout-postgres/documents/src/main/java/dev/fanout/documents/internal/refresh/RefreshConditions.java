@@ -56,6 +56,9 @@ public final class RefreshConditions {
         try {
             Sql.run(tx, sql.get("resolve-condition"), idQuery(), job);
         } catch (SQLException e) {
+            if ("55P03".equals(e.getSQLState())) {
+                throw e;
+            }
             tx.rollback(before);
             boolean mistyped = Failures.stateClass(e).equals("42");
             Sql.run(tx, sql.get("drop-condition"), !mistyped, job);
