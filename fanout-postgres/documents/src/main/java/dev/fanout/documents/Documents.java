@@ -411,6 +411,7 @@ public final class Documents {
     public DocumentStream declare(FanoutBuilder<Connection> builder) {
         definition.requireComplete();
         OpenDefinition context = new OpenDefinition(Transactions.withCheckedLoader(definition));
+        DefinitionMonitor monitor = new DefinitionMonitor(context);
         ChangeResolver resolver = new ChangeResolver(context);
         UnaryOperator<StreamSpec> temporary =
                 s -> s.retention(CHANGES_RETENTION).history(HistoryPolicy.window(CHANGES_RETENTION));
@@ -420,16 +421,15 @@ public final class Documents {
         builder.stream(definition.refreshesStream(), temporary);
         builder.child(
                 definition.resolverChild(),
-                c -> c.of(definition.changesStream())
-                        .projection(new ChangeProjection(resolver, new DefinitionMonitor(context))));
+                c -> c.of(definition.changesStream()).projection(new ChangeProjection(resolver, monitor)));
         builder.child(
                 definition.refresherChild(),
-                c -> c.of(definition.refreshesStream()).projection(new Refresher(context)));
+                c -> c.of(definition.refreshesStream()).projection(new Refresher(context, monitor)));
         for (Definition.Events source : definition.events) {
             builder.child(
                     definition.eventChild(source),
                     c -> c.of(source.stream())
-                            .projection(new EventProjection(context, resolver, source))
+                            .projection(new EventProjection(context, resolver, source, monitor))
                             .origin("documents " + name()));
         }
         return new DocumentStream(context);

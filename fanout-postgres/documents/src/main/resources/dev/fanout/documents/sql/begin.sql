@@ -1,6 +1,7 @@
 -- Prepares a transaction that loads documents. Must be its first statement.
 -- Under READ COMMITTED, a load that follows the lock sees all that earlier holders saw. UTC makes a document the same on every node.
 -- The idle timeout frees the definition's lock if this node freezes.
+-- The lock timeout is well below deadlock_timeout, so that this transaction yields to a migration.
 --
 -- With row_security off, a statement fails if any policy applies to it, even USING (true). So the setting stays on in a database
 -- that has such a policy. The first column is then true, and the caller must run find-filtered-tables before it commits.
@@ -13,4 +14,5 @@ select case when ?::boolean then false
                         and case when p.polqual::text like '{CONST %' then pg_catalog.pg_get_expr(p.polqual, 0) = 'true' end
                  )::text, true)::boolean end,
        pg_catalog.set_config('timezone', 'UTC', true), pg_catalog.set_config('jit', 'off', true),
+       pg_catalog.set_config('lock_timeout', '200ms', true),
        pg_catalog.set_config('idle_in_transaction_session_timeout', ?, true)

@@ -12,9 +12,8 @@ import java.util.Map;
  * @param source the view or query
  * @param dependencies the ways from a change to its documents, by the event type that triggers give the change
  * @param fingerprint changes with anything that can change the documents or the dependencies
- * @param relations the names of the views and tables, for the stamp
- * @param functions the oids of the functions, for the stamp
- * @param stamp the state of those objects in the catalogs
+ * @param scope the database objects that the definition uses
+ * @param snapshot the state of those objects during the analysis
  */
 public record AnalyzedDefinition(
         DocumentQuery source,
@@ -22,6 +21,5 @@ public record AnalyzedDefinition(
         List<TriggerScript> triggers,
         String fingerprint,
         List<Status.Problem> warnings,
-        List<String> relations,
-        List<Long> functions,
-        String stamp) {}
+        CatalogScope scope,
+        CatalogScope.Snapshot snapshot) {}

@@ -76,17 +76,24 @@ public final class CatalogReader {
         String parsed = name.matches("(\"([^\"]|\"\")+\"|[^\\s\".]+)(\\.(\"([^\"]|\"\")+\"|[^\\s\".]+))?")
                 ? name
                 : Sql.quote(name);
+        return findRelation("find-relation", parsed, name);
+    }
+
+    Optional<Relation> relation(long oid) throws SQLException {
+        return findRelation("read-relation", oid);
+    }
+
+    private Optional<Relation> findRelation(String statement, Object... arguments) throws SQLException {
         return Sql.query(
                         tx,
-                        sql.get("find-relation"),
+                        sql.get(statement),
                         row -> new Relation(
                                 row.getLong(1),
                                 row.getString(2),
                                 row.getString(3),
                                 row.getString(4),
                                 row.getBoolean(5)),
-                        parsed,
-                        name)
+                        arguments)
                 .stream()
                 .findFirst();
     }
@@ -130,7 +137,7 @@ public final class CatalogReader {
                     Sql.withNumberedParameters(from));
             return Sql.queryAfterCommand(tx, sql.fill("describe-parameters", values), row -> row.getBoolean(1));
         }
-        try (PreparedStatement statement = tx.prepareStatement("select from " + from + " d")) {
+        try (PreparedStatement statement = tx.prepareStatement("select from " + uncached(from) + " d")) {
             ParameterMetaData parameters = statement.getParameterMetaData();
             List<Boolean> arrays = new ArrayList<>();
             for (int i = 1; i <= parameters.getParameterCount(); i++) {
@@ -143,7 +150,7 @@ public final class CatalogReader {
     /** Returns the columns of a FROM item. Runs it without reading a row, which checks the role's rights. */
     public List<Column> columns(String from, int parameters) throws SQLException {
         List<String> names = new ArrayList<>();
-        try (PreparedStatement statement = tx.prepareStatement("select * from " + from + " d limit 0")) {
+        try (PreparedStatement statement = tx.prepareStatement("select * from " + uncached(from) + " d limit 0")) {
             Sql.bind(statement, emptyArrays(parameters));
             try (ResultSet rows = statement.executeQuery()) {
                 for (int i = 1; i <= rows.getMetaData().getColumnCount(); i++) {
@@ -158,7 +165,7 @@ public final class CatalogReader {
         return Sql.query(
                 tx,
                 "select u.n, format_type(t.oid, -1), t.typcategory::text from (select) one left join (select * from "
-                        + from + " d limit 0) d (" + aliases + ") on true cross join unnest(array["
+                        + uncached(from) + " d limit 0) d (" + aliases + ") on true cross join unnest(array["
                         + aliases(names.size(), "pg_typeof(d.c%s)::oid")
                         + "]) with ordinality u (type, n) join pg_catalog.pg_type t on t.oid = u.type order by u.n",
                 row -> new Column(names.get(row.getInt(1) - 1), row.getString(2), row.getString(3)),
@@ -206,7 +213,7 @@ public final class CatalogReader {
         Sql.script(
                 tx,
                 "set local enable_seqscan = off; set local enable_hashjoin = off; set local enable_mergejoin = off");
-        String plan = Sql.texts(tx, "explain (format json) " + query, emptyArrays(parameters))
+        String plan = Sql.texts(tx, "explain (format json) " + uncached(query), emptyArrays(parameters))
                 .get(0);
         tx.rollback(before);
         return Sql.texts(tx, sql.get("find-scans"), plan);
@@ -225,9 +232,24 @@ public final class CatalogReader {
                 .get(0));
     }
 
-    public String stamp(List<String> relations, List<Long> functions) throws SQLException {
-        return Sql.texts(tx, sql.get("read-catalog-stamp"), relations, functions)
-                .get(0);
+    List<CatalogScope.Address> usedObjects(Relation view) throws SQLException {
+        return Sql.query(
+                tx,
+                sql.get("read-used-objects"),
+                row -> new CatalogScope.Address(row.getLong(1), row.getLong(2)),
+                view.oid());
+    }
+
+    CatalogScope.Snapshot snapshot(CatalogScope scope) throws SQLException {
+        return scope.read(sql, tx);
+    }
+
+    /**
+     * Appends a comment that no earlier statement has. Drivers and poolers cache prepared statements by their text, and a
+     * cached one keeps the parameter and result types from before a migration.
+     */
+    static String uncached(String text) {
+        return text + " /* " + UUID.randomUUID() + " */";
     }
 
     private static Object[] emptyArrays(int count) {

@@ -2,6 +2,7 @@
 package dev.fanout.documents.internal.analysis;
 
 import static dev.fanout.FanoutException.oneLine;
+import static dev.fanout.documents.internal.analysis.Fingerprints.types;
 
 import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
@@ -74,24 +75,15 @@ public final class DefinitionAnalyzer {
     }
 
     private AnalyzedDefinition plan() throws SQLException {
-        DocumentQuery source;
-        List<Read> reads;
-        if (definition.view != null) {
-            subject = "view " + oneLine(definition.view);
-            Relation view = relation("view", definition.view);
-            source = source(view.qualified());
-            requireIndependent(view, source);
-            reads = catalog.reads(view);
-        } else {
-            String query = Objects.requireNonNull(definition.query);
-            source = source(Sql.subquery(Sql.withoutParameters(query)));
-            reads = catalog.asView(query, view -> {
-                requireIndependent(view, source);
-                return catalog.reads(view).stream()
-                        .filter(read -> !read.isRelation() || read.oid() != view.oid())
-                        .toList();
-            });
-        }
+        DocumentQuery source = source();
+        return definition.view != null
+                ? plan(source, relation("view", definition.view))
+                : catalog.asView(Objects.requireNonNull(definition.query), view -> plan(source, view));
+    }
+
+    private AnalyzedDefinition plan(DocumentQuery source, Relation view) throws SQLException {
+        requireIndependent(view, source);
+        List<Read> reads = reads(view);
         for (Definition.Table table : definition.tables) {
             watch(table, source);
         }
@@ -101,20 +93,37 @@ public final class DefinitionAnalyzer {
         requireWatched(reads);
 
         List<TriggerScript> triggers = triggers(reads);
-        Set<String> relations = new TreeSet<>();
-        reads.stream().filter(Read::isRelation).forEach(read -> relations.add(read.name()));
-        watched.keySet().forEach(table -> relations.add(table.qualified()));
-        List<Long> functions =
-                reads.stream().filter(read -> !read.isRelation()).map(Read::oid).toList();
+        CatalogScope scope = new ScopeCollector(definition, catalog)
+                .collect(reads, catalog.usedObjects(view), triggers, isOpaque(reads));
+        CatalogScope.Snapshot snapshot = catalog.snapshot(scope);
+        // No lock keeps a function from being replaced meanwhile. The snapshot would then hide that the plan is
+        // outdated.
+        if (!reads.stream().allMatch(Read::isRelation) && !reads.equals(reads(view))) {
+            return plan(source, view);
+        }
+        Map<String, Dependency> uncached = new HashMap<>();
+        dependencies.forEach((name, dependency) -> uncached.put(name, dependency.uncached()));
         return new AnalyzedDefinition(
-                source,
-                Map.copyOf(dependencies),
+                new DocumentQuery(
+                        CatalogReader.uncached(source.from()), source.id(), source.hasTenant(), source.hasDocument()),
+                Map.copyOf(uncached),
                 triggers,
-                fingerprint(source, reads),
+                Fingerprints.fingerprint(definition, source, reads, dependencies),
                 warnings(reads),
-                List.copyOf(relations),
-                functions,
-                catalog.stamp(List.copyOf(relations), functions));
+                scope,
+                snapshot);
+    }
+
+    /** Leaves out the temporary view of a query. */
+    private List<Read> reads(Relation view) throws SQLException {
+        return catalog.reads(view).stream()
+                .filter(read -> definition.view != null || !read.isRelation() || read.oid() != view.oid())
+                .toList();
+    }
+
+    private boolean isOpaque(List<Read> reads) {
+        return definition.loader != null
+                || reads.stream().anyMatch(read -> read.kind().equals("function"));
     }
 
     private DocumentQuery source(String from) throws SQLException {
@@ -206,13 +215,6 @@ public final class DefinitionAnalyzer {
         }
     }
 
-    private static String types(List<Column> columns) {
-        return oneLine(columns.stream()
-                .map(column -> column.name() + " " + column.type())
-                .toList()
-                .toString());
-    }
-
     /** A definition that relies on events alone has no triggers to compare with. */
     private void requireWatched(List<Read> reads) throws SQLException {
         subject = "unwatched(..)";
@@ -258,8 +260,7 @@ public final class DefinitionAnalyzer {
                                     .name())
                             .toList());
         }
-        boolean opaque = definition.loader != null
-                || reads.stream().anyMatch(read -> read.kind().equals("function"));
+        boolean opaque = isOpaque(reads);
         List<TriggerScript> triggers = new ArrayList<>();
         for (Map.Entry<Relation, Map<String, List<Column>>> entry : watched.entrySet()) {
             Relation table = entry.getKey();
@@ -284,13 +285,6 @@ public final class DefinitionAnalyzer {
                     List.of()));
         }
         return triggers;
-    }
-
-    private String fingerprint(DocumentQuery source, List<Read> reads) {
-        List<String> parts = new ArrayList<>(List.of(definition.revision, source.from(), types(source.id())));
-        reads.forEach(read -> parts.add(read.name() + read.body() + read.columns()));
-        dependencies.forEach((name, dependency) -> parts.add(name + dependency.lookup()));
-        return Keys.hash(String.join("\n", parts), 16);
     }
 
     private List<Status.Problem> warnings(List<Read> reads) {

@@ -19,6 +19,10 @@ public record Dependency(String name, @Nullable String lookup, int width, int pa
     /** The keys are ids. */
     public static final Dependency DIRECT = new Dependency("", null, 1, 0);
 
+    Dependency uncached() {
+        return lookup == null ? this : new Dependency(name, CatalogReader.uncached(lookup), width, parameters);
+    }
+
     public List<Object> arguments(Collection<String> keys) {
         List<List<String>> columns = Keys.columns(keys, width);
         return IntStream.range(0, parameters)

@@ -2,7 +2,6 @@
 package dev.fanout.documents.internal.load;
 
 import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
-import dev.fanout.documents.internal.analysis.CatalogReader;
 import dev.fanout.documents.internal.definition.Definition;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.runtime.RefreshQueue;
@@ -99,9 +98,15 @@ public final class DeletionGuard {
 
     /** A replaced view takes effect at once, seconds before the monitor notices it. */
     private boolean isPlanOutdated() throws SQLException {
-        return !new CatalogReader(sql, tx)
-                .stamp(plan.relations(), plan.functions())
-                .equals(plan.stamp());
+        return !plan.scope().read(sql, tx).equals(plan.snapshot())
+                || Sql.query(
+                                tx,
+                                sql.get("is-unchecked"),
+                                row -> row.getBoolean(1),
+                                context.name(),
+                                plan.fingerprint(),
+                                plan.snapshot().state())
+                        .get(0);
     }
 
     private List<String> refuseUnverified(List<String> ids, State state, boolean small) throws SQLException {

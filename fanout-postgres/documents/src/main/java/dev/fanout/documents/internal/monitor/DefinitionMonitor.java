@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.monitor;
 
-import dev.fanout.Children;
 import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
 import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
@@ -13,10 +12,14 @@ import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks a running definition about every five seconds: follows changes to the view, finds gaps in what the triggers have
@@ -24,24 +27,47 @@ import java.util.function.Function;
  */
 public final class DefinitionMonitor {
 
+    /** A little more than the time between two checks. */
+    private static final Duration RECENT = Duration.ofSeconds(7);
+
     private final OpenDefinition context;
     private final Sql sql;
     private volatile List<Status.Problem> problems = List.of();
+    private volatile long checkedAt = System.nanoTime() - RECENT.toNanos();
+
+    /** The probe of the last check, if that check changed nothing. */
+    private volatile @Nullable Probe checked;
+
+    private volatile @Nullable Probe announced;
 
     public DefinitionMonitor(OpenDefinition context) {
         this.context = context;
         this.sql = context.sql();
     }
 
-    /** Updates this node's plan and takes the lock with it, which shows whether nodes disagree about the definition. */
-    public static void announce(OpenDefinition context) {
+    /**
+     * Updates this node's plan and takes the lock with it, which shows whether nodes disagree about the definition. Only a
+     * node that runs this child without the resolver needs this.
+     */
+    public void announce(String child) {
         context.access().enable();
-        context.replan();
+        if (System.nanoTime() - checkedAt < RECENT.toNanos()) {
+            return;
+        }
+        Probe before = probe();
+        if (before.equals(announced)) {
+            return;
+        }
+        announced = null;
+        if (context.replan().isPresent()) {
+            return;
+        }
         AnalyzedDefinition plan = context.plan();
-        context.call(tx -> {
-            context.lock(tx, plan);
-            return true;
+        Probe after = context.call(tx -> {
+            register(tx, plan, child);
+            return Probe.read(context, plan, tx);
         });
+        announced = after.equals(before) ? after : null;
     }
 
     public List<Status.Problem> problems() {
@@ -61,39 +87,106 @@ public final class DefinitionMonitor {
 
     public void check() {
         context.access().enable();
-        Optional<String> fault;
         try {
-            fault = context.replan();
+            context.plan();
         } catch (StartRefusedException | IllegalStateException neverPlanned) {
             problems = List.of(invalid(Failures.message(neverPlanned)));
             return;
         }
-        AnalyzedDefinition plan = context.plan();
-        List<Status.Problem> warnings = new ArrayList<>(plan.warnings());
-        fault.ifPresent(why -> warnings.add(invalid(why)));
-        List<String> cursors = cursors();
-        problems = context.call(tx -> {
-            context.lock(tx, plan);
-            Sql.script(tx, "set local lock_timeout = '1s'");
-            storeSources(tx, plan.triggers());
-            storeWarnings(tx, warnings);
-            Sql.run(tx, sql.get("check-coverage"), context.name(), cursors);
-            Sql.run(tx, sql.get("retry-failures"), context.name());
-            RefreshQueue jobs = new RefreshQueue(context, tx);
-            if (jobs.next().isPresent()) {
-                jobs.wake();
+        checkedAt = System.nanoTime();
+        Probe before = probe();
+        if (before.equals(checked) && !before.due() && context.access().hasPassed()) {
+            return;
+        }
+        checked = null;
+        Optional<Probe> after;
+        do {
+            Optional<String> fault = context.replan();
+            AnalyzedDefinition plan = context.plan();
+            if (fault.isPresent()) {
+                problems = context.call(tx -> reportFault(tx, plan, fault.get()));
+                return;
             }
-            return Sql.query(
-                    tx,
-                    sql.get("read-problems"),
-                    row -> new Status.Problem(
-                            row.getString(1),
-                            context.name(),
-                            Status.Severity.valueOf(row.getString(2)),
-                            row.getString(3),
-                            row.getString(4)),
-                    context.name());
-        });
+            after = context.call(tx -> reconcile(tx, plan));
+        } while (after.isEmpty());
+        checked = after.filter(before::equals).orElse(null);
+    }
+
+    private Probe probe() {
+        AnalyzedDefinition plan = context.plan();
+        return context.call(tx -> Probe.read(context, plan, tx));
+    }
+
+    /** Requests no refresh, because the migration is unfinished or will be undone. */
+    private List<Status.Problem> reportFault(Connection tx, AnalyzedDefinition outdated, String fault)
+            throws SQLException {
+        List<Status.Problem> warnings = new ArrayList<>(outdated.warnings());
+        warnings.add(invalid(fault));
+        if (context.access().isDenied()) {
+            Sql.run(tx, sql.get("break-coverage"), context.name());
+        }
+        storeWarnings(tx, warnings);
+        schedule(tx);
+        return readProblems(tx);
+    }
+
+    /** Changes nothing and returns empty if a migration has committed since the analysis, so that it causes only one refresh. */
+    private Optional<Probe> reconcile(Connection tx, AnalyzedDefinition plan) throws SQLException {
+        Savepoint start = tx.setSavepoint();
+        register(tx, plan, context.definition().resolverChild());
+        storeSources(tx, plan.triggers());
+        storeWarnings(tx, plan.warnings());
+        boolean migrated = Sql.query(
+                        tx,
+                        sql.get("compare-catalog-state"),
+                        row -> row.getBoolean(1),
+                        context.name(),
+                        plan.fingerprint(),
+                        context.declaration(),
+                        plan.snapshot().state())
+                .get(0);
+        Sql.run(
+                tx,
+                sql.fill("check-coverage", Map.of("coverage", sql.get("read-coverage"))),
+                migrated,
+                context.name(),
+                context.name(),
+                context.definition().resolvingChildren());
+        schedule(tx);
+        List<Status.Problem> found = readProblems(tx);
+        Probe after = Probe.read(context, plan, tx);
+        if (!after.stamp().equals(plan.snapshot().stamp())) {
+            tx.rollback(start);
+            return Optional.empty();
+        }
+        problems = found;
+        return Optional.of(after);
+    }
+
+    private void register(Connection tx, AnalyzedDefinition plan, String child) throws SQLException {
+        context.lock(tx, plan);
+        Sql.run(tx, sql.get("register-node"), child, context.declaration(), context.name());
+    }
+
+    private void schedule(Connection tx) throws SQLException {
+        Sql.run(tx, sql.get("retry-failures"), context.name());
+        RefreshQueue jobs = new RefreshQueue(context, tx);
+        if (jobs.next().isPresent()) {
+            jobs.wake();
+        }
+    }
+
+    private List<Status.Problem> readProblems(Connection tx) throws SQLException {
+        return Sql.query(
+                tx,
+                sql.get("read-problems"),
+                row -> new Status.Problem(
+                        row.getString(1),
+                        context.name(),
+                        Status.Severity.valueOf(row.getString(2)),
+                        row.getString(3),
+                        row.getString(4)),
+                context.name());
     }
 
     private Status.Problem invalid(String why) {
@@ -103,27 +196,6 @@ public final class DefinitionMonitor {
                 Status.Severity.ERROR,
                 why,
                 "Correct the definition or the database. Until then the documents can miss changes.");
-    }
-
-    /** Returns a text per child that changes when the child is attached again, or loses or discards events. */
-    private List<String> cursors() {
-        List<String> names = context.definition().resolvingChildren();
-        List<Status.Child> partitions = context.fanout().status().allChildren();
-        List<String> cursors = new ArrayList<>();
-        for (Children.Child child : context.fanout().children().list()) {
-            if (names.contains(child.name())) {
-                long missed = partitions.stream()
-                        .filter(partition -> partition.child().equals(child.name()))
-                        .mapToLong(partition -> partition.lost() + partition.discarded())
-                        .sum();
-                cursors.add(child.name() + ":" + child.epoch() + ":" + missed);
-            }
-        }
-        if (context.access().isDenied()) {
-            // Causes a refresh once access returns, because an earlier release may have loaded through the policy.
-            cursors.add("access denied");
-        }
-        return cursors;
     }
 
     private void storeSources(Connection tx, List<TriggerScript> all) throws SQLException {

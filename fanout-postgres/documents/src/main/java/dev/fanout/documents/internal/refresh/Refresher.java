@@ -40,10 +40,12 @@ public final class Refresher implements Projection {
 
     private final OpenDefinition context;
     private final Sql sql;
+    private final DefinitionMonitor monitor;
     private final RefreshThrottle throttle;
     private volatile String storedFingerprint = "";
 
-    public Refresher(OpenDefinition context) {
+    public Refresher(OpenDefinition context, DefinitionMonitor monitor) {
+        this.monitor = monitor;
         this.context = context;
         this.sql = context.sql();
         this.throttle = new RefreshThrottle(context);
@@ -91,7 +93,7 @@ public final class Refresher implements Projection {
     /** The engine calls this periodically, which keeps this node's plan current. */
     @Override
     public Optional<String> storeId() {
-        DefinitionMonitor.announce(context);
+        monitor.announce(context.definition().refresherChild());
         AnalyzedDefinition plan = context.plan();
         if (!storedFingerprint.equals(plan.fingerprint())) {
             storedFingerprint = context.call(tx -> {

@@ -15,9 +15,12 @@ public final class EventProjection implements Projection {
 
     private final OpenDefinition context;
     private final ChangeResolver resolver;
+    private final DefinitionMonitor monitor;
     private final Definition.Events source;
 
-    public EventProjection(OpenDefinition context, ChangeResolver resolver, Definition.Events source) {
+    public EventProjection(
+            OpenDefinition context, ChangeResolver resolver, Definition.Events source, DefinitionMonitor monitor) {
+        this.monitor = monitor;
         this.context = context;
         this.resolver = resolver;
         this.source = source;
@@ -47,7 +50,7 @@ public final class EventProjection implements Projection {
     /** The engine calls this periodically, which keeps this node's plan current. */
     @Override
     public Optional<String> storeId() {
-        DefinitionMonitor.announce(context);
+        monitor.announce(context.definition().eventChild(source));
         return Optional.of("documents");
     }
 }

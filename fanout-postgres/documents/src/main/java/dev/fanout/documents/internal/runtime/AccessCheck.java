@@ -35,6 +35,11 @@ public final class AccessCheck {
         enabled = true;
     }
 
+    /** Returns whether a check has passed, and no transaction was denied since. */
+    public boolean hasPassed() {
+        return passedAt != null;
+    }
+
     /** Returns whether the last check failed. */
     public boolean isDenied() {
         return denied;
@@ -52,7 +57,7 @@ public final class AccessCheck {
 
     /** Runs no statement unless the catalogs have changed or a transaction was denied. */
     Optional<String> fault(AnalyzedDefinition plan) {
-        return !enabled || plan.stamp().equals(passedAt)
+        return !enabled || plan.snapshot().stamp().equals(passedAt)
                 ? Optional.empty()
                 : check(plan).map(cause -> "documents " + context.name() + ": " + cause);
     }
@@ -78,7 +83,7 @@ public final class AccessCheck {
             return Optional.of(Failures.describe(e));
         }
         denied = false;
-        passedAt = plan.stamp();
+        passedAt = plan.snapshot().stamp();
         return Optional.empty();
     }
 

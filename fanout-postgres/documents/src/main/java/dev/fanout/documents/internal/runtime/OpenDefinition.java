@@ -7,22 +7,27 @@ import dev.fanout.OutageException;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
-import dev.fanout.documents.internal.analysis.CatalogReader;
 import dev.fanout.documents.internal.analysis.DefinitionAnalyzer;
+import dev.fanout.documents.internal.analysis.DocumentQuery;
+import dev.fanout.documents.internal.analysis.Fingerprints;
 import dev.fanout.documents.internal.definition.Definition;
 import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.postgres.SqlFailedException;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
+import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Holds a definition's engine and current plan in this process, and runs its transactions. */
 public final class OpenDefinition {
 
+    /** How long a transaction is repeated while a migration holds its tables. Below the default handler timeout. */
+    private static final Duration LONGEST_LOCK_WAIT = Duration.ofSeconds(20);
+
     private final Definition definition;
+    private final String declaration;
     private final Sql sql;
     private final Transactions transactions;
     private final AccessCheck access;
@@ -37,6 +42,7 @@ public final class OpenDefinition {
 
     public OpenDefinition(Definition definition) {
         this.definition = definition;
+        this.declaration = Fingerprints.declaration(definition);
         this.sql = new Sql(definition.schema);
         this.transactions = new Transactions(definition, sql);
         this.access = new AccessCheck(this, transactions);
@@ -52,6 +58,11 @@ public final class OpenDefinition {
 
     public AccessCheck access() {
         return access;
+    }
+
+    /** Returns the hash of what this process declares. */
+    public String declaration() {
+        return declaration;
     }
 
     public Sql sql() {
@@ -94,8 +105,7 @@ public final class OpenDefinition {
     /** Derives the plan again if the view or its tables were altered. Keeps the old one and returns why if that fails. */
     public Optional<String> replan() {
         AnalyzedDefinition known = plan();
-        if (!call(tx -> new CatalogReader(sql, tx).stamp(known.relations(), known.functions()))
-                .equals(known.stamp())) {
+        if (!call(tx -> known.scope().read(sql, tx)).equals(known.snapshot())) {
             try {
                 plan = analyze();
             } catch (StartRefusedException refused) {
@@ -109,8 +119,27 @@ public final class OpenDefinition {
         return call(tx -> transactions.describe(tx, unused -> new DefinitionAnalyzer(definition, sql, tx).analyze()));
     }
 
-    /** Runs work in a READ COMMITTED transaction. */
+    /**
+     * Runs work in a READ COMMITTED transaction, and again after a lock timeout. The rollback releases the tables that a
+     * migration may be waiting for, before PostgreSQL would abort the migration as a deadlock.
+     */
     public <R> R call(Work<R> work) {
+        long start = System.nanoTime();
+        while (true) {
+            try {
+                return callOnce(work);
+            } catch (SqlFailedException e) {
+                if (!"55P03".equals(e.sqlState())
+                        || Thread.currentThread().isInterrupted()
+                        || System.nanoTime() - start > LONGEST_LOCK_WAIT.toNanos()) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /** Runs work in a READ COMMITTED transaction, which fails if it waits 200 ms for a lock. */
+    public <R> R callOnce(Work<R> work) {
         try {
             return fanout().inTransaction(tx -> transactions.run(tx, work));
         } catch (RuntimeException e) {
@@ -144,14 +173,37 @@ public final class OpenDefinition {
     /**
      * Locks the definition until the transaction ends. If the previous holder had another version of it, the documents may
      * now be a mixture of both, so this requests a refresh. That holds for a rolling deploy and for a rollback alike.
+     * If only a migration lies between the two, the monitor requests the refresh, once for all nodes.
      */
     public void lock(Connection tx, AnalyzedDefinition current) throws SQLException {
-        List<String> stored = Sql.texts(tx, sql.get("lock-definition"), name());
-        if (stored.isEmpty()) {
-            Sql.run(tx, sql.get("insert-definition"), name(), current.fingerprint());
+        record Holder(@Nullable String fingerprint, boolean sameDeclaration) {}
+        Holder previous = Sql.query(
+                        tx,
+                        sql.get("lock-definition"),
+                        row -> new Holder(row.getString(1), row.getBoolean(2)),
+                        declaration,
+                        name())
+                .get(0);
+        String fingerprint = current.fingerprint();
+        if (fingerprint.equals(previous.fingerprint())) {
+            return;
+        }
+        if (previous.fingerprint() == null) {
+            Sql.run(tx, sql.get("insert-definition"), name(), fingerprint);
             lock(tx, current);
-        } else if (!stored.get(0).equals(current.fingerprint())) {
-            Sql.run(tx, sql.get("replace-fingerprint"), current.fingerprint(), name());
+        } else if (previous.sameDeclaration()) {
+            requireSameKey(tx, current.source());
+        } else {
+            Sql.run(tx, sql.get("replace-fingerprint"), fingerprint, declaration + fingerprint, name());
+        }
+    }
+
+    /** A plan from before a migration still loads the right documents, unless their id or tenant has changed. */
+    private void requireSameKey(Connection tx, DocumentQuery planned) throws SQLException {
+        DocumentQuery actual = new DefinitionAnalyzer(definition, sql, tx).source();
+        if (!actual.id().equals(planned.id()) || actual.hasTenant() != planned.hasTenant()) {
+            throw new OutageException(
+                    "a migration has changed the id or tenant column; this node resumes after its next check", null);
         }
     }
 }

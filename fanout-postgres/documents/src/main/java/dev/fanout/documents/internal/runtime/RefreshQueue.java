@@ -17,7 +17,7 @@ public final class RefreshQueue {
      * How long one version of a definition must have been alone before a complete refresh starts. Both children take the
      * lock about every five seconds, so a refresh waits while they run on nodes with different versions.
      */
-    private static final Duration SETTLED = Duration.ofSeconds(12);
+    public static final Duration SETTLED = Duration.ofSeconds(12);
 
     /** A stored refresh. {@code confirmed} lets it delete documents. */
     public record Job(

@@ -1,4 +1,4 @@
--- Returns a function's entry in the coverage, as check-coverage.sql builds it.
+-- Returns a function's entry in the coverage, as read-coverage.sql builds it.
 -- Parameters: 1 schema · 2 function
 select concat_ws(':', 'function', f.oid, f.xmin)
   from pg_catalog.pg_proc f

@@ -1,0 +1,20 @@
+-- Returns the catalog stamp, a hash of all else that the periodic check compares, and whether that check has work to schedule.
+-- Parameters: 1 definition · those of read-catalog-state.sql · those of read-coverage.sql
+-- Locks: none
+with p (name) as (select ?::text)
+select (select c.stamp from (${catalog}) c),
+       pg_catalog.hashtextextended(concat(
+           array(select c.token from (${coverage}) c order by 1),
+           (select row(d.fingerprint, d.coverage, d.catalog_state, d.nodes) from ${schema}.document_definition d where d.name = p.name),
+           array(select s::text from ${schema}.document_source s where s.definition = p.name order by 1),
+           array(select f::text from ${schema}.document_problems f where f.definition = p.name order by 1),
+           -- The catalog rows that trigger/check-access.sql compares.
+           array(select m.xmin::text from pg_catalog.pg_auth_members m order by 1),
+           (select row(n.xmin, c.xmin, f.xmin) from pg_catalog.pg_class c, pg_catalog.pg_namespace n, pg_catalog.pg_proc f
+             where c.oid = pg_catalog.to_regclass('${schema}.document_change') and n.oid = c.relnamespace
+               and f.oid = pg_catalog.to_regproc('${schema}.document_changed')),
+           array(select n.id from ${schema}.node n order by 1)), 0),
+       exists (select from ${schema}.document_missed m where m.definition = p.name)
+           or exists (select from ${schema}.document_job j where j.definition = p.name and j.not_before <= clock_timestamp())
+           or exists (select from ${schema}.document_failure f where f.definition = p.name and f.retry_at <= clock_timestamp())
+  from p
