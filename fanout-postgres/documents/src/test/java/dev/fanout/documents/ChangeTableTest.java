@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Settings;
 import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.testkit.EmbeddedPostgres;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
@@ -12,6 +13,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
@@ -174,6 +176,43 @@ class ChangeTableTest {
                 delete from fanout.document_missed""");
         assertThat(database.column("select concat(left(lookup, 5), keys) from fanout.document_job"))
                 .containsExactlyInAnyOrder("{1}", "brand{2}", "{3}");
+    }
+
+    @Test
+    void a_batch_that_fails_keeps_its_changes_and_shows_its_cause() {
+        Shop.create(database, 5);
+        try (Node node = new Node(database.pool(6), Shop.documents())) {
+            node.settled();
+            database.execute("""
+                    create function refuse() returns trigger language plpgsql as $$ begin raise disk_full; end $$;
+                    create trigger refuse before insert on fanout.event execute function refuse();
+                    update product set name = 'kept' where id = 1""");
+            Node.eventually(() -> assertThat(database.column(
+                            "select resource from fanout.lag where behind = 1 and last_error like '%disk_full%'"))
+                    .contains("child/product.resolver/0"));
+            database.execute("drop function refuse cascade");
+            Node.eventually(() -> assertThat(Node.stored(database)).isEqualTo(Shop.expected(database)));
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void polling_finds_a_prepared_transaction_that_commits_late() {
+        try (var server = EmbeddedPostgres.builder()
+                        .set("max_prepared_transactions", "2")
+                        .set("default_transaction_isolation", "serializable")
+                        .start();
+                TestDatabase other = server.createDatabase()) {
+            other.execute("create table store (id text primary key, document jsonb)");
+            Shop.create(other, 5);
+            try (Node node = new Node(other.pool(6), Shop.documents()).settled()) {
+                other.execute("begin; update product set name = 'prepared' where id = 1; prepare transaction 'late'");
+                other.execute("update tag set name = 'earlier' where id = 3");
+                node.applied();
+                other.execute("commit prepared 'late'");
+                Node.eventually(() -> assertThat(Node.stored(other)).isEqualTo(Shop.expected(other)));
+            }
+        }
     }
 
     private void pause(Node node, String child) {

@@ -168,6 +168,10 @@ class ReleasedNodeTest {
     }
 
     private Subprocess start(TestDatabase database) throws IOException {
+        return start(folder, database, Node.class);
+    }
+
+    static Subprocess start(Path folder, TestDatabase database, Class<?> main) throws IOException {
         Stream<String> tests = Stream.of(new File(Node.class
                         .getProtectionDomain()
                         .getCodeSource()
@@ -181,7 +185,7 @@ class ReleasedNodeTest {
                 database,
                 Stream.of(Subprocess.entries(System.getProperty(JARS)), tests, libraries)
                         .flatMap(entries -> entries),
-                Node.class);
+                main);
     }
 
     private static void awaitDeliveries(Subprocess node, TestDatabase database) throws IOException {
