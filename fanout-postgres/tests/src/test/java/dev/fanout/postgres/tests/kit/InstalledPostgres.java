@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.kit;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import dev.fanout.testkit.EmbeddedPostgres;
+import dev.fanout.testkit.TestDatabase;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -33,6 +38,19 @@ public final class InstalledPostgres {
             }
             return abort(missing);
         });
+    }
+
+    /** Runs a client program, such as pg_dump, on a database. Fails unless it succeeds. */
+    public static void runClient(TestDatabase database, String program, String... arguments) throws Exception {
+        String url = database.jdbcUrl().replaceFirst("^jdbc:", "").replaceFirst("\\?.*", "");
+        List<String> command = new ArrayList<>(
+                List.of(bin().resolve(program).toString(), "--dbname=" + url, "--username=" + database.user()));
+        command.addAll(List.of(arguments));
+        ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+        builder.environment().put("PGPASSWORD", database.password());
+        Process process = builder.start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(output).isZero();
     }
 
     private static Optional<Path> newest() {

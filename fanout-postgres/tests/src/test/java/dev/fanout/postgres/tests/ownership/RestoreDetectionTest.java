@@ -13,12 +13,10 @@ import dev.fanout.postgres.tests.kit.InstalledPostgres;
 import dev.fanout.testkit.DatabaseTemplate;
 import dev.fanout.testkit.EmbeddedPostgres;
 import dev.fanout.testkit.TestDatabase;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -225,17 +223,7 @@ class RestoreDetectionTest {
     }
 
     private void client(String program, String... arguments) throws Exception {
-        String url = database.jdbcUrl().replaceFirst("^jdbc:", "").replaceFirst("\\?.*", "");
-        List<String> command = new ArrayList<>(List.of(
-                InstalledPostgres.bin().resolve(program).toString(),
-                "--dbname=" + url,
-                "--username=" + database.user()));
-        command.addAll(List.of(arguments));
-        ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-        builder.environment().put("PGPASSWORD", database.password());
-        Process process = builder.start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor()).as(output).isZero();
+        InstalledPostgres.runClient(database, program, arguments);
     }
 
     private static void administer(String sql) throws SQLException {
