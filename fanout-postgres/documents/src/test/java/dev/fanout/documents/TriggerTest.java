@@ -43,6 +43,8 @@ class TriggerTest {
             for (String damage : List.of(
                     "revoke usage on schema fanout from " + owner,
                     "revoke insert on fanout.document_change from " + owner,
+                    "revoke execute on function fanout.document_changed from public",
+                    "revoke execute on function fanout.document_wake_key from public",
                     "revoke execute on all functions in schema fanout from public",
                     "alter table fanout.document_change enable row level security",
                     "drop table fanout.document_change cascade",

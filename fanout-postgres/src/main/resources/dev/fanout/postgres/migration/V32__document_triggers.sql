@@ -8,7 +8,9 @@ create function ${schema}.document_can_record(p_role oid) returns boolean
 language sql stable as $$
     select pg_catalog.has_schema_privilege(r.oid, c.relnamespace, 'usage')
        and pg_catalog.has_table_privilege(r.oid, c.oid, 'insert')
-       and pg_catalog.has_function_privilege(r.oid, '${schema}.document_changed(text, text, text[])', 'execute')
+       and (select count(distinct f.proname) = 4 from pg_catalog.pg_proc f
+             where f.pronamespace = c.relnamespace and f.proname in ('document_changed', 'document_wake_key', 'wake_keys', 'wake_key')
+               and pg_catalog.has_function_privilege(r.oid, f.oid, 'execute'))
        and (not c.relrowsecurity or r.rolsuper or r.rolbypassrls
             or not c.relforcerowsecurity and pg_catalog.pg_has_role(r.oid, c.relowner, 'usage'))
       from pg_catalog.pg_class c, pg_catalog.pg_roles r

@@ -16,7 +16,8 @@ owner as (
     select concat_ws(':', 'grants', n.xmin, c.xmin, f.xmin)
       from pg_catalog.pg_class c, pg_catalog.pg_namespace n, pg_catalog.pg_proc f
      where c.oid = pg_catalog.to_regclass('${schema}.document_change') and n.oid = c.relnamespace
-       and f.oid = pg_catalog.to_regproc('${schema}.document_changed') and exists (select from owner where not rolsuper)
+       and f.pronamespace = n.oid and f.proname in ('document_changed', 'document_wake_key', 'wake_keys', 'wake_key')
+       and exists (select from owner where not rolsuper)
     union
     select concat_ws(':', 'member', m.roleid, m.member, m.xmin)
       from owner o

@@ -20,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.regex.MatchResult;
@@ -103,21 +104,26 @@ class DocumentTriggersTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"--data-only, false", "--data-only, true", "--clean, false", "--clean, true"})
+    @CsvSource({"--data-only, false", "--data-only, true", "--data-only --disable-triggers, true", "--clean, false"})
     void a_restore_loads_every_row_and_documents_follow_later_changes(
             String mode, boolean upgraded, @TempDir Path directory) throws Exception {
         Documents items = upgraded ? items().installTriggers() : items();
+        String rows = directory.resolve("rows").toString();
         String dump = directory.resolve("dump").toString();
         catchUp(items, fanout -> {});
         database.execute("update item set name = 'pending' where id = 1; delete from item where id = 2");
         client("pg_dump", "--format=custom", "--file=" + dump);
+        client("pg_dump", "--format=custom", "--data-only", "--file=" + rows);
         catchUp(items, fanout -> database.execute("update item set name = 'lost'"));
 
-        boolean dataOnly = "--data-only".equals(mode);
+        boolean dataOnly = mode.startsWith("--data-only");
         if (dataOnly) {
             client("pg_restore", "--clean", "--schema-only", dump);
         }
-        client("pg_restore", mode, dump);
+        List<String> arguments = new ArrayList<>(List.of(mode.split(" ")));
+        // Only a dump without the schema orders the tables by their foreign keys.
+        arguments.add("--data-only".equals(mode) ? rows : dump);
+        client("pg_restore", arguments.toArray(String[]::new));
 
         assertThat(database.number("select count(*) from item join review on item_id = id"))
                 .isEqualTo(99);
