@@ -38,7 +38,8 @@ alter table ${schema}.document_frontier replica identity full;
 create or replace function ${schema}.document_changed(p_definition text, p_dependency text, p_keys text[]) returns boolean
 language plpgsql volatile as $$
 begin
-    if not pg_catalog.has_table_privilege('${schema}.document_change'::pg_catalog.regclass, 'insert') then
+    if not pg_catalog.has_table_privilege('${schema}.document_change'::pg_catalog.regclass, 'insert')
+       or pg_catalog.row_security_active('${schema}.document_change'::pg_catalog.regclass) then
         return false; -- The write must not fail. document_trigger_fault reports the missing privilege.
     elsif pg_catalog.cardinality(p_keys) <= 1000 then
         insert into ${schema}.document_change (definition, dependency, keys) values (p_definition, p_dependency, p_keys);

@@ -1,9 +1,9 @@
--- fanout: the checks of document triggers.
+-- fanout: the checks of document triggers, and data-only restores with enabled triggers.
 
 -- The versions of the grants and memberships that let the triggers' owners record changes, or {denied}.
 alter table ${schema}.document_definition add column trigger_access text[];
 
--- Returns whether a trigger function with this owner can record changes. MUST match the check in the generated function.
+-- Returns whether a trigger function with this owner can record changes. MUST match the checks in it and in document_changed.
 create function ${schema}.document_can_record(p_role oid) returns boolean
 language sql stable as $$
     select pg_catalog.has_schema_privilege(r.oid, c.relnamespace, 'usage')
@@ -34,3 +34,20 @@ language sql stable as $$
       left join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relname = p_table
       left join pg_catalog.pg_proc f on f.pronamespace = n.oid and f.proname = p_function and f.pronargs = 0
 $$;
+
+-- A data-only restore loads attachment first, whose trigger fills child_filter. The dump's own rows must then not fail as duplicates.
+create function ${schema}.skip_known_child_filter() returns trigger
+language plpgsql volatile as $$
+begin
+    if exists (select from ${schema}.child_filter f
+                where f.child = new.child and f.attachment = new.attachment and f.digest = new.digest) then
+        return null;
+    end if;
+    return new;
+end
+$$;
+
+create trigger skip_known_child_filter before insert on ${schema}.child_filter
+   for each row execute function ${schema}.skip_known_child_filter();
+
+grant execute on function ${schema}.skip_known_child_filter to public;
