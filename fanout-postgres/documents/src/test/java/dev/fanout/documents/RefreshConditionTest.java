@@ -100,6 +100,24 @@ class RefreshConditionTest {
                 .isZero();
     }
 
+    @Test
+    void a_caller_runs_the_query_of_an_unrelated_role_only_if_that_role_can_read_as_much() throws SQLException {
+        asOperator("update fanout.document_definition set id_query_author = current_user");
+        String other = operator + "2";
+        database.execute(
+                "create role %1$s; grant usage on schema fanout, public to %1$s; grant select on item, fanout.document_definition to %1$s"
+                        .formatted(other));
+        try (Connection connection = database.connect()) {
+            Sql.script(connection, "set role " + other);
+            String evaluate = "select fanout.document_evaluate_condition('item', 'id = 2')::text";
+            assertThat(Sql.texts(connection, evaluate)).containsExactly("{2}");
+            database.execute("grant select on salary to " + other);
+            assertThat(Sql.texts(connection, evaluate)).containsOnlyNulls();
+        } finally {
+            database.execute("drop owned by " + other + "; drop role " + other);
+        }
+    }
+
     private List<String> refreshed() {
         node.applied();
         return database.column("select id from store where document = '\"new\"' order by 1");

@@ -114,8 +114,14 @@ public final class PostgresAuditRecords implements AuditRecords {
 
     @Override
     public Optional<Control> control(String audit) {
-        return list("audit/read-audit", to -> to.add(audit), AuditRows::control).stream()
-                .findFirst();
+        // An idle audit polls this. It needs no planner settings, because the number of stored findings is capped.
+        return storeContext.connectionRunner().autocommit("reading the data of an audit", connection -> {
+            try (PreparedStatement statement = prepare(connection, "audit/read-audit")) {
+                Parameters.of(statement).add(audit);
+                return MultiResults.of(statement).all(AuditRows::control).stream()
+                        .findFirst();
+            }
+        });
     }
 
     @Override
