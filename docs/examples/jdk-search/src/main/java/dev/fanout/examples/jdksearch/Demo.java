@@ -36,8 +36,9 @@ final class Demo {
 
     /** Runs the steps, and then passes the running engine to the caller. */
     void run(Consumer<Fanout<?>> afterwards) throws Exception {
-        out.println("A temporary PostgreSQL holds " + rows("class") + " classes and " + rows("package")
-                + " packages of your JDK.");
+        out.println("fanout keeps a counter and a search index up to date with tables in a temporary PostgreSQL.");
+        out.println("The sample application lets users search and bookmark the " + rows("class") + " classes in "
+                + rows("package") + " packages of your JDK.");
         database.execute(Bookmarks.TABLES);
         try (Fanout<Connection> fanout =
                 Bookmarks.engine(pool, Bookmarks::count).build()) {
@@ -57,21 +58,21 @@ final class Demo {
                 rename(classes, index);
                 killNode(fanout);
                 repair(fanout.audits(), index);
-                out.println("\nAll results match the database.");
+                out.println("\nThe counters and the index match the tables.");
                 afterwards.accept(fanout);
             }
         }
     }
 
     private void commit(Fanout<Connection> fanout) throws Exception {
-        out.println("\n1. Ada bookmarks String. One transaction saves the row and appends an event.");
-        out.println("   fanout delivers the event to a projection: a handler that counts bookmarks.");
+        out.println("\n1. Ada bookmarks the class String. One transaction saves the bookmark and an event about it.");
+        out.println("   After the commit, fanout passes the event to a handler, which adds 1 to her counter.");
         awaitCounted(fanout, fanout.inTransaction(tx -> Bookmarks.add(fanout, tx, "Ada", "String")));
         showBookmarks("Ada", 1);
     }
 
     private void rollBack(Fanout<Connection> fanout) throws Exception {
-        out.println("\n2. Bob bookmarks Vector, but his transaction rolls back, and so does its event.");
+        out.println("\n2. Bob bookmarks Vector, but his transaction rolls back, so the handler gets no event.");
         try (Connection tx = pool.getConnection()) {
             tx.setAutoCommit(false);
             Bookmarks.add(fanout, tx, "Bob", "Vector");
@@ -95,14 +96,14 @@ final class Demo {
         database.execute(sql);
         expect(Applied.APPLIED, classes.awaitApplied(ClassSearch.NAME, TIMEOUT));
         int members = rows("class c join package p on p.id = c.package_id where p.name = 'jdbc'");
-        out.println("   fanout notices, and updates its "
+        out.println("   fanout's trigger records the change, and fanout updates the package's "
                 + expect(members, index.search("package", "jdbc").size()) + " classes in the index.");
         search(index, "ResultSet", "jdbc.ResultSet");
     }
 
     private void killNode(Fanout<Connection> fanout) throws Exception {
         List<String> names = database.column("select name from class order by id limit 1000");
-        out.println("\n5. Eve bookmarks " + names.size() + " classes, and a second process does the counting.");
+        out.println("\n5. Eve bookmarks " + names.size() + " classes, and the handler now runs in a second JVM.");
         expect(true, fanout.stop(TIMEOUT));
         Appended last = fanout.inTransaction(tx -> bookmarkAll(fanout, tx, names));
         try (ChildJvm node = ChildJvm.running(SecondNode.class)
@@ -111,20 +112,21 @@ final class Demo {
             node.awaitLine("ready to be killed", TIMEOUT);
             node.kill();
         }
-        out.println("   It is killed (kill -9) at bookmark " + SecondNode.HANGS_AT + ", with " + counted("Eve")
-                + " committed. This process takes over.");
+        out.println("   The demo kills that JVM at event " + SecondNode.HANGS_AT
+                + ". Its open transaction rolls the counter back to " + counted("Eve") + ".");
+        out.println("   The first JVM continues from there, so no event is lost or counted twice.");
         fanout.start();
         awaitCounted(fanout, last);
         showBookmarks("Eve", names.size());
     }
 
     private void repair(Audits audits, ClassIndex index) throws Exception {
-        out.println("\n6. A bug deletes ResultSet from the index, without telling fanout.");
+        out.println("\n6. The demo imitates a bug: it deletes ResultSet from the index, but not from the tables.");
         index.damage("ResultSet");
         search(index, "ResultSet", "nothing");
         long pass = audits.repair(ClassSearch.NAME, 10);
         Audits.Summary audit = awaitPass(audits, pass);
-        out.println("   fanout's audit compares the whole index with the tables, and repairs "
+        out.println("   The demo starts fanout's audit, which compares the index with the tables and repairs "
                 + expect(1L, audit.repaired()) + " entry.");
         expect(0L, audit.findings());
         search(index, "ResultSet", "jdbc.ResultSet");
@@ -154,8 +156,8 @@ final class Demo {
 
     private void showBookmarks(String reader, long expected) {
         long saved = database.number("select count(*) from bookmark where reader = ?", reader);
-        out.println("   " + reader + "'s bookmarks: " + expect(expected, saved) + " saved, "
-                + expect(expected, counted(reader)) + " counted");
+        out.println("   " + reader + "'s bookmarks: " + expect(expected, saved) + " in the table, "
+                + expect(expected, counted(reader)) + " counted by the handler");
     }
 
     private void search(ClassIndex index, String name, String expected) throws IOException {

@@ -27,7 +27,8 @@ public final class Main {
                 if (Boolean.getBoolean("keep")) {
                     serve(fanout, database);
                 } else {
-                    System.out.println("Add -Dkeep to the command to explore with the web console and psql.");
+                    System.out.println(
+                            "Add -Dkeep to the mvn command to keep the demo running, with fanout's web console and psql access.");
                 }
             });
         }

@@ -29,7 +29,11 @@ class JdkSearchTest {
 
         String printed = output.toString(UTF_8);
         assertThat(printed.lines()).hasSizeLessThanOrEqualTo(32);
-        assertThat(printed).containsSubsequence("1 saved, 1 counted", "0 saved, 0 counted", "1000 saved, 1000 counted");
+        assertThat(printed)
+                .containsSubsequence(
+                        "1 in the table, 1 counted by the handler",
+                        "0 in the table, 0 counted by the handler",
+                        "1000 in the table, 1000 counted by the handler");
         assertThat(withoutNumbers(Files.readString(Path.of("README.md")))).contains(withoutNumbers(printed));
     }
 
