@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.admin;
 
+import java.util.Map;
+import dev.fanout.EntityRef;
+import dev.fanout.Settings;
+import dev.fanout.spi.internal.DirectAppends;
 import dev.fanout.Append;
 import dev.fanout.Baseline;
 import dev.fanout.FanoutException;
@@ -43,7 +47,7 @@ import java.util.function.Consumer;
  *
  * @param <T> the store's transaction handle
  */
-public final class DefaultRebuilds<T> implements Rebuilds<T> {
+public final class DefaultRebuilds<T> implements Rebuilds<T>, DirectAppends<T> {
 
     private static final long POLL_INTERVAL = Duration.ofMillis(200).toNanos();
     private static final Duration LONGEST_REQUEST = Duration.ofDays(1);
@@ -59,6 +63,28 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
     public DefaultRebuilds(Engine<T> engine, BiConsumer<T, List<Append>> append) {
         this.engine = engine;
         this.append = append;
+    }
+
+    @Override
+    public Settings settings() {
+        return engine.engineConfig().settings();
+    }
+
+    @Override
+    public Optional<List<Integer>> streams(T tx, String entityType, String eventType) {
+        var config = engine.engineConfig();
+        if (config.fanoutInterceptorChain().interceptsAppends()
+                || !config.upcasters().stamp(eventType, Map.of()).isEmpty()
+                || !config.upcasters().stampTombstone(entityType + ".deleted", Map.of()).isEmpty()) {
+            return Optional.empty();
+        }
+        Append sample = Append.to(EntityRef.of(entityType, "any"));
+        return Optional.of(engine.routingTable(tx, List.of(sample)).of(sample).streams().stream().map(Layout.Stream::no).toList());
+    }
+
+    @Override
+    public void expectCommit() {
+        engine.appended(false);
     }
 
     @Override

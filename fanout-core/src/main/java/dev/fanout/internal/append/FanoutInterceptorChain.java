@@ -31,6 +31,17 @@ public final class FanoutInterceptorChain {
         this.warnings = warnings;
     }
 
+    /** Returns whether any interceptor overrides {@link FanoutInterceptor#beforeAppend}. */
+    public boolean interceptsAppends() {
+        return interceptors.stream().anyMatch(interceptor -> {
+            try {
+                return interceptor.getClass().getMethod("beforeAppend", List.class).getDeclaringClass() != FanoutInterceptor.class;
+            } catch (NoSuchMethodException | LinkageError unknown) {
+                return true;
+            }
+        });
+    }
+
     public boolean isEmpty() {
         return interceptors.isEmpty();
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.audit;
 
+import dev.fanout.documents.internal.load.LoadHistory;
 import dev.fanout.Append;
 import dev.fanout.Audit;
 import dev.fanout.AuditSource;
@@ -31,6 +32,8 @@ public final class DeclaredAuditSource implements AuditSource {
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(10);
 
     private final OpenDefinition context;
+    private final LoadHistory history;
+    private final ExpectedRows expected;
 
     /** The {@link System#nanoTime()} before which all committed changes are known to be resolved. */
     private volatile @Nullable Long resolvedUpTo;
@@ -39,18 +42,20 @@ public final class DeclaredAuditSource implements AuditSource {
 
     public DeclaredAuditSource(OpenDefinition context) {
         this.context = context;
+this.history = new LoadHistory(context);
+this.expected = new ExpectedRows(context.name());
     }
 
     @Override
     public Audit.Page<Row> rows(@Nullable String position, int limit) {
         AnalyzedDefinition plan = position == null ? currentPlan() : context.plan();
-        return context.call(tx -> documents(plan, tx).page(position, limit));
+        return context.call(tx -> expected.page(documents(plan, tx), plan.source(), position, limit));
     }
 
     @Override
     public List<Row> read(List<EntityRef> entities) {
         AnalyzedDefinition plan = context.plan();
-        return context.call(tx -> documents(plan, tx).read(entities));
+        return context.call(tx -> expected.read(documents(plan, tx), entities));
     }
 
     @Override
@@ -85,7 +90,7 @@ public final class DeclaredAuditSource implements AuditSource {
         return context.call(tx -> {
             context.lock(tx, plan);
             Set<EntityRef> existing = new HashSet<>();
-            documents(plan, tx).read(own).forEach(row -> existing.add(row.entity()));
+            expected.read(documents(plan, tx), own).forEach(row -> existing.add(row.entity()));
             Set<Map.Entry<String, String>> published = new HashSet<>(Sql.query(
                     tx,
                     context.sql().get("read-states"),
@@ -142,6 +147,6 @@ public final class DeclaredAuditSource implements AuditSource {
     }
 
     private DocumentReader documents(AnalyzedDefinition plan, Connection tx) {
-        return new DocumentReader(context.definition(), plan.source(), context.fanout()::codec, tx);
+        return new DocumentReader(context, plan, history, tx);
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.audit;
 
+import dev.fanout.Settings;
+import dev.fanout.documents.internal.load.LoadHistory;
 import dev.fanout.Audit;
 import dev.fanout.AuditSource;
 import dev.fanout.Codec;
@@ -24,18 +26,21 @@ public final class ShadowAuditSource implements AuditSource {
     /** What a call reads. */
     @FunctionalInterface
     private interface Read<R> {
-        R from(DocumentReader documents) throws Exception;
+        R from(DocumentReader documents, DocumentQuery source) throws Exception;
     }
 
     private final Definition definition;
     private final DataSource dataSource;
     private final Sql sql;
+private final ExpectedRows expected;
+private final LoadHistory history = new LoadHistory(Settings.defaults()::handlerTimeout);
     private volatile @Nullable DocumentQuery described;
     private @Nullable Codec codec;
 
     public ShadowAuditSource(Definition definition, DataSource dataSource) {
         this.definition = definition;
         this.dataSource = dataSource;
+this.expected = new ExpectedRows(definition.name);
         this.sql = new Sql(definition.schema);
     }
 
@@ -44,12 +49,12 @@ public final class ShadowAuditSource implements AuditSource {
         if (position == null) {
             described = null;
         }
-        return call(documents -> documents.page(position, limit));
+        return call((documents, source) -> expected.page(documents, source, position, limit));
     }
 
     @Override
     public List<Row> read(List<EntityRef> entities) throws Exception {
-        return call(documents -> documents.read(entities));
+        return call((documents, source) -> expected.read(documents, entities));
     }
 
     @Override
@@ -76,7 +81,7 @@ public final class ShadowAuditSource implements AuditSource {
                         source = new DefinitionAnalyzer(definition, sql, tx).source();
                         described = source;
                     }
-                    return read.from(new DocumentReader(definition, source, this::codec, tx));
+                    return read.from(new DocumentReader(definition, source, history, this::codec, sql, tx), source);
                 });
             } catch (SQLException e) {
                 described = null;

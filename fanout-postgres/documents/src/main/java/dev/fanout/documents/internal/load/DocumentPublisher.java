@@ -1,62 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.load;
 
-import dev.fanout.Append;
-import dev.fanout.EntityRef;
-import dev.fanout.FanoutException;
-import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
-import dev.fanout.documents.internal.analysis.DocumentQuery;
-import dev.fanout.documents.internal.definition.Definition;
-import dev.fanout.documents.internal.runtime.OpenDefinition;
-import dev.fanout.documents.internal.sql.Failures;
-import dev.fanout.documents.internal.sql.Keys;
-import dev.fanout.documents.internal.sql.Sql;
-import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
-import java.sql.SQLException;
-import java.sql.Savepoint;
-import java.util.ArrayList;
-import java.util.Collection;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.Collection;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import org.jspecify.annotations.Nullable;
+import dev.fanout.FanoutException;
+import dev.fanout.Settings;
+import dev.fanout.spi.internal.DirectAppends;
+import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.documents.internal.sql.Keys;
+import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
+import dev.fanout.documents.internal.runtime.OpenDefinition;
+import dev.fanout.documents.internal.load.DocumentReader.Loaded;
 
 /**
  * Loads documents, compares them with their last content, and appends those that differ. Changes, backfills and
  * refreshes all end here. The caller holds the {@linkplain OpenDefinition#lock definition's lock}.
  *
- * <p>If a page fails, it is rolled back and split until the failing documents are found. Those are recorded, and keep
- * their previous content.
+ * <p>One statement does this for a batch, so the JSON of a query usually stays in the server. A document that fails is
+ * recorded, and keeps its previous content.
  */
 public final class DocumentPublisher {
 
-    private static final int FETCH_SIZE = 100;
-
-    /**
-     * Loaded documents are appended whenever they reach this size, which bounds the memory of a page. The store has a
-     * faster statement for batches below a million characters.
-     */
-    private static final int FLUSH_CHARACTERS = 700_000;
-
-    /** A document, or with a null text one that the query does not return. */
-    private record Loaded(String tenant, @Nullable String json) {}
-
-    private record Stored(
-            String id, @Nullable String tenant, @Nullable String digest, boolean failing) {}
-
-    private static final Loaded ABSENT = new Loaded(EntityRef.DEFAULT_TENANT, null);
+    /** Bounds the documents that the driver holds at a time. */
+    private static final int FETCH_BYTES = 32 << 20;
 
     private final OpenDefinition context;
+    private final DirectAppends<Connection> engine;
     private final Sql sql;
-    private final DocumentQuery source;
     private final Connection tx;
+    private final LoadStatements statements;
+    private final PageSplitter splitter;
+    private final DocumentReader reader;
     private final boolean force;
     private final boolean mayDelete;
+    private final Set<String> appended = new LinkedHashSet<>();
     private final List<String> deferred = new ArrayList<>();
+    private final List<String> unfinished = new ArrayList<>();
 
     /**
      * Creates a publisher for one transaction.
@@ -65,11 +55,14 @@ public final class DocumentPublisher {
      * @param mayDelete whether to append tombstones, or only to collect their ids in {@link #deferred()}
      */
     public DocumentPublisher(
-            OpenDefinition context, AnalyzedDefinition plan, Connection tx, boolean force, boolean mayDelete) {
+            OpenDefinition context, AnalyzedDefinition plan, Connection tx, LoadHistory history, boolean force, boolean mayDelete) {
         this.context = context;
+        this.engine = DocumentAppender.engine(context);
         this.sql = context.sql();
-        this.source = plan.source();
         this.tx = tx;
+        this.statements = new LoadStatements(plan.source(), history.shapes(), sql, tx);
+        this.splitter = new PageSplitter(context.definition(), statements, history, sql, tx);
+        this.reader = new DocumentReader(context, plan, history, tx);
         this.force = force;
         this.mayDelete = mayDelete;
     }
@@ -78,157 +71,105 @@ public final class DocumentPublisher {
         return deferred;
     }
 
-    public void publish(Collection<String> ids) throws Exception {
-        List<String> all = List.copyOf(ids);
-        int size = context.definition().pageSize;
-        for (int from = 0; from < all.size(); from += size) {
-            publishOrSplit(all.subList(from, Math.min(all.size(), from + size)));
-        }
+    /** Returns the ids that a slow load has left over. The caller must store them for the refresher. */
+    public List<String> unfinished() {
+        return unfinished;
     }
 
-    private void publishOrSplit(List<String> ids) throws Exception {
-        Savepoint before = tx.setSavepoint();
-        int deferredBefore = deferred.size();
-        try {
-            publishPage(ids);
-        } catch (Exception failure) {
-            if (Failures.isGeneral(failure)) {
-                throw failure;
-            }
-            tx.rollback(before);
-            deferred.subList(deferredBefore, deferred.size()).clear();
-            if (ids.size() > 1) {
-                publishOrSplit(ids.subList(0, ids.size() / 2));
-                publishOrSplit(ids.subList(ids.size() / 2, ids.size()));
-            } else if (isPossible(ids)) {
-                Sql.run(tx, sql.get("record-failure"), context.name(), Failures.describe(failure), ids.get(0));
-            } else {
-                compareAndAppend(Map.of(ids.get(0), ABSENT));
-            }
-        }
-    }
-
-    /** Returns whether an id is a value of the id's type. If not, no row can have it. */
-    private boolean isPossible(List<String> id) throws SQLException {
-        Savepoint before = tx.setSavepoint();
-        try {
-            Sql.run(tx, source.normalize(), Keys.columns(id, source.id().size()).toArray());
-            return true;
-        } catch (SQLException e) {
-            if (Failures.isGeneral(e)) {
-                throw e;
-            }
-            tx.rollback(before);
-            return false;
-        }
-    }
-
-    private void publishPage(List<String> ids) throws Exception {
-        Set<String> seen = new HashSet<>();
-        Map<String, Loaded> loaded = new LinkedHashMap<>();
-        long characters = 0;
-        try (PreparedStatement load = tx.prepareStatement(source.load(ids.size()))) {
-            Sql.bind(load, source.loadArguments(ids));
-            load.setFetchSize(FETCH_SIZE);
-            try (ResultSet row = load.executeQuery()) {
-                while (row.next()) {
-                    String id = row.getString(1);
-                    if (!seen.add(id)) {
-                        throw new FanoutException("the query returns several rows with this id; aggregate them");
-                    }
-                    loaded.put(id, read(row));
-                    characters += row.getInt(3);
-                    if (characters > FLUSH_CHARACTERS) {
-                        compareAndAppend(loaded);
-                        loaded.clear();
-                        characters = 0;
-                    }
+    /** Returns the ids that got an event or a tombstone. */
+    public List<String> publish(Collection<String> ids) throws Exception {
+        appended.clear();
+        unfinished.addAll(splitter.run(ids, new PageSplitter.Work() {
+            @Override
+            public void load(List<String> batch) throws Exception {
+                if (context.definition().loader == null) {
+                    publishQuery(batch);
+                } else {
+                    publishLoaded(batch, reader.readBatch(batch));
                 }
             }
+
+            @Override
+            public void failed(String id, String cause) throws SQLException {
+                Sql.run(tx, sql.get("record-failure"), context.name(), cause, id);
+            }
+
+            @Override
+            public void impossible(String id) throws SQLException {
+                publishLoaded(List.of(id), Map.of());
+            }
+        }));
+        if (!appended.isEmpty()) {
+            engine.expectCommit();
         }
-        Definition.Loader loader = context.definition().loader;
-        if (loader != null && !loaded.isEmpty()) {
-            Map<String, ?> built = loader.load(List.copyOf(loaded.keySet()), tx);
-            loaded.replaceAll((id, row) -> new Loaded(row.tenant(), json(built.get(id))));
-        }
-        ids.stream().filter(id -> !seen.contains(id)).forEach(id -> loaded.put(id, ABSENT));
-        compareAndAppend(loaded);
+        return List.copyOf(appended);
     }
 
-    private Loaded read(ResultSet row) throws SQLException {
-        String tenant = source.hasTenant() ? row.getString(2) : EntityRef.DEFAULT_TENANT;
-        if (tenant == null) {
-            throw new FanoutException("the tenant is null; give the row a tenant, or exclude it from the query");
-        }
-        if (row.getInt(3) > DocumentQuery.MAX_BYTES) {
-            throw new FanoutException("the document has " + row.getInt(3) + " bytes; select less");
-        }
-        return new Loaded(tenant, row.getString(4));
+    private void publishQuery(List<String> ids) throws SQLException {
+        LoadStatements.Bound load = statements.load(ids);
+        int limit = engine.settings().payloadBytes();
+        List<@Nullable Object> arguments = new ArrayList<>(load.arguments());
+        arguments.add(DocumentAppender.directBytes(context));
+        addCommonArguments(arguments, ids);
+        arguments.add(limit);
+        execute(sql.fill("publish-documents", Map.of("load", load.text())), arguments, Math.max(2, FETCH_BYTES / limit), row -> {
+            if (row.getInt("size") > limit) {
+                throw new FanoutException("the document has " + row.getInt("size") + " bytes, over the limit of " + limit
+                        + " (Settings.payloadBytes); select less");
+            }
+            return row.getString("document");
+        });
     }
 
-    private @Nullable String json(@Nullable Object document) {
-        if (document == null) {
-            return null;
-        }
-        return document instanceof String text ? text : context.fanout().codec().encode(document);
+    private void publishLoaded(List<String> ids, Map<String, Loaded> documents) throws SQLException {
+        List<@Nullable Object> arguments = new ArrayList<>();
+        addCommonArguments(arguments, ids);
+        arguments.add(documents.keySet());
+        arguments.add(documents.values().stream().map(Loaded::tenant).toList());
+        arguments.add(documents.values().stream().map(loaded -> Keys.hash(json(loaded), 16)).toList());
+        execute(sql.get("publish-digests"), arguments, 0, row -> json(documents.get(row.getString("id"))));
     }
 
-    private void compareAndAppend(Map<String, Loaded> documents) throws SQLException {
-        if (documents.isEmpty()) {
-            return;
-        }
-        String name = context.name();
-        List<Append> appends = new ArrayList<>();
-        Map<String, String> placed = new LinkedHashMap<>();
-        List<String> removed = new ArrayList<>();
-        List<String> recovered = new ArrayList<>();
-        long created = 0;
-        for (Stored stored :
-                Sql.query(tx, sql.get("read-states"), DocumentPublisher::stored, name, documents.keySet())) {
-            String id = stored.id();
-            Loaded loaded = documents.getOrDefault(id, ABSENT);
-            String json = loaded.json();
-            String previous = stored.tenant();
-            boolean moved = !loaded.tenant().equals(previous);
-            if (stored.failing()) {
-                recovered.add(id);
-            }
-            if (json == null && previous != null && !mayDelete) {
-                deferred.add(id);
-                continue;
-            }
-            // An erased document has no digest, and already has its tombstone.
-            if (previous != null && stored.digest() != null && (json == null || moved)) {
-                appends.add(Append.to(new EntityRef(previous, name, id)).deleted());
-            }
-            if (json != null) {
-                String digest = Keys.hash(json, 16);
-                if (force || moved || !digest.equals(stored.digest())) {
-                    appends.add(Append.to(new EntityRef(loaded.tenant(), name, id))
-                            .stateJson('"' + digest + '"')
-                            .eventJson(name + ".saved", json));
+    private static String json(@Nullable Loaded loaded) {
+        return Objects.requireNonNull(Objects.requireNonNull(loaded).json());
+    }
+
+    private void addCommonArguments(List<@Nullable Object> arguments, List<String> ids) {
+        arguments.add(context.name());
+        arguments.add(ids);
+        arguments.add(mayDelete);
+        arguments.add(force);
+        arguments.add(engine.streams(tx, context.name(), context.name() + ".saved").orElse(null));
+        arguments.add(engine.settings().wakeMode().name());
+    }
+
+    /** Runs a statement that calls {@code document_publish}, and appends the events that it leaves to the engine. */
+    private void execute(String text, List<@Nullable Object> arguments, int fetchSize, Sql.Row<String> json) throws SQLException {
+        DocumentAppender appender = new DocumentAppender(context, tx);
+        List<String> written = new ArrayList<>();
+        List<String> kept = new ArrayList<>();
+        try (PreparedStatement statement = tx.prepareStatement(text + ";" + sql.get("end-load"))) {
+            Sql.bind(statement, arguments.toArray());
+            statement.setFetchSize(fetchSize);
+            statement.execute();
+            ResultSet row = statement.getResultSet();
+            while (row.next()) {
+                String action = row.getString("action");
+                String id = row.getString("id");
+                if (id == null) {
+                    (action.equals("deferred") ? kept : written).addAll(Sql.strings(row, "ids"));
+                    continue;
                 }
-                if (moved) {
-                    placed.put(id, loaded.tenant());
-                    created += previous == null ? 1 : 0;
+                if (action.equals("save")) {
+                    appender.save(row.getString("tenant"), id, row.getString("digest"), json.read(row));
+                } else {
+                    appender.delete(row.getString("tenant"), id);
                 }
-            } else if (previous != null) {
-                removed.add(id);
+                written.add(id);
             }
         }
-        if (!appends.isEmpty()) {
-            context.fanout().append(tx, appends);
-        }
-        if (!placed.isEmpty() || !removed.isEmpty()) {
-            long growth = created - removed.size();
-            Sql.run(tx, sql.get("record-ids"), name, placed.keySet(), placed.values(), name, removed, growth, name);
-        }
-        if (!recovered.isEmpty()) {
-            Sql.run(tx, sql.get("clear-failures"), name, recovered);
-        }
-    }
-
-    private static Stored stored(ResultSet row) throws SQLException {
-        return new Stored(row.getString(1), row.getString(2), row.getString(3), row.getBoolean(4));
+        appender.flush();
+        appended.addAll(written);
+        deferred.addAll(kept);
     }
 }

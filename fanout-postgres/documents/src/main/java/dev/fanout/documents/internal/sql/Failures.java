@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.sql;
 
+import java.util.List;
+import dev.fanout.Settings;
 import dev.fanout.ClosedException;
 import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
@@ -42,6 +44,37 @@ public final class Failures {
     /** Returns whether other documents would fail in the same way. */
     public static boolean isGeneral(Throwable failure) {
         return isTransient(failure) || STATEMENT.contains(stateClass(failure));
+    }
+
+    /** Returns whether a statement was cancelled, as by {@code statement_timeout}. */
+    public static boolean isTimeout(Throwable failure) {
+        return hasState(failure, "57014");
+    }
+
+    /** Returns whether a statement ran out of memory or exceeded {@code temp_file_limit}, which one document can cause. */
+    public static boolean isResourceLimit(Throwable failure) {
+        return hasState(failure, "53200", "53400");
+    }
+
+    /** Returns whether a value can also cause this statement error, as NaN does in a cast or bad syntax in {@code to_tsquery}. */
+    public static boolean mayDependOnValue(Throwable failure) {
+        return hasState(failure, "0A000", "42601", "42602", "42704");
+    }
+
+    private static boolean hasState(Throwable failure, String... states) {
+        SQLException sql = find(failure, SQLException.class);
+        return sql != null && List.of(states).contains(Objects.toString(sql.getSQLState(), ""));
+    }
+
+    /** Describes the failure of one document, whose message may quote a value whatever its SQLSTATE. */
+    public static String describeDocument(Throwable failure) {
+        String line = describe(failure);
+        return mayDependOnValue(failure) ? line.replaceAll("\".*\"|\".*(?= \\(SQLSTATE)", "\"...\"") : line;
+    }
+
+    public static String describeTimeout(Throwable failure) {
+        return "the document takes too long to load: " + describe(failure)
+                + "; make its query faster, or raise statement_timeout and Settings.handlerTimeout";
     }
 
     /** Returns the first two characters of the SQLSTATE, or an empty string. */

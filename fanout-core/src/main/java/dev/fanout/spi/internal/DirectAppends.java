@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spi.internal;
+
+import dev.fanout.Settings;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Supports a module that writes events inside the database. The engine's {@code Rebuilds} implements it.
+ *
+ * @param <T> the store's transaction handle
+ */
+public interface DirectAppends<T> {
+
+    /** {@return the engine's settings} */
+    Settings settings();
+
+    /**
+     * Routes the events and tombstones of an entity type.
+     *
+     * @param tx the open transaction
+     * @param entityType the entity type
+     * @param eventType the type of the events that are not tombstones
+     * @return the numbers of the streams; empty if an interceptor or an upcaster needs the events to pass {@code append}
+     */
+    Optional<List<Integer>> streams(T tx, String entityType, String eventType);
+
+    /** Tells the local relay that a transaction with events is about to commit. */
+    void expectCommit();
+}

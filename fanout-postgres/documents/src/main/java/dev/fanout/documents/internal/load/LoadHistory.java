@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.load;
+
+import java.util.List;
+import java.util.Map;
+import java.util.LinkedHashMap;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import dev.fanout.documents.internal.runtime.OpenDefinition;
+import java.util.concurrent.TimeUnit;
+/**
+ * Remembers how the loads of one child or audit went, and derives the size and time limit of the next. Losing it costs only
+ * time. Thread-safe.
+ *
+ * <p>A load holds the definition's lock, so it gets one second, or four times what recent loads took. A document that exceeds
+ * this alone is a suspect. Only a probe, which has the full time and does not hold the lock, declares it failed.
+ */
+public final class LoadHistory {
+
+    /** A failure divides the batch size by this, and as many successes multiply it. Four failures isolate 1 id in 500. */
+    private static final int FACTOR = 8;
+
+    private static final long USUAL_LIMIT = Duration.ofSeconds(1).toNanos();
+
+    /** After a failed probe, probes of failing documents are short for this many times as long. */
+    private static final int PROBE_PAUSE = 10;
+
+    /** Exceeds the largest page, whose suspects must all fit. */
+    private static final int MAX_SUSPECTS = 20_000;
+
+    /** What is known about a document that has timed out. */
+    private static final class Suspect {
+        long timedOutAt = System.nanoTime();
+        boolean failedBefore;
+        @Nullable Probe probe;
+    }
+
+    /** The result of a probe. The failure is null if the document loaded in time. */
+    record Probe(@Nullable String failure) {}
+
+    private final Supplier<Duration> handlerTimeout;
+    private final QueryShapes shapes = new QueryShapes();
+    private final Map<String, Suspect> suspects = new LinkedHashMap<>();
+    private int batchSize = Integer.MAX_VALUE;
+    private int successes;
+    private long recentNanos;
+private long nextFullRetry = System.nanoTime();
+    private @Nullable String nextProbe;
+
+    public LoadHistory(OpenDefinition context) {
+        this(() -> DocumentAppender.engine(context).settings().handlerTimeout());
+    }
+
+    public LoadHistory(Supplier<Duration> handlerTimeout) {
+        this.handlerTimeout = handlerTimeout;
+    }
+
+    QueryShapes shapes() {
+        return shapes;
+    }
+
+    /** Returns the nanoseconds that a load may take at most. The rest of the handler timeout is for recording the result. */
+    long fullLimit() {
+        return TimeUnit.NANOSECONDS.convert(handlerTimeout.get()) / 4 * 3;
+    }
+
+    long usualLimit() {
+        return Math.min(USUAL_LIMIT, fullLimit() / 6);
+    }
+
+    synchronized long limit() {
+        return Math.min(fullLimit(), Math.max(usualLimit(), 4 * recentNanos));
+    }
+
+    synchronized int batchSize() {
+        return batchSize;
+    }
+
+    synchronized void succeeded(List<String> ids, long nanos) {
+        recentNanos = Math.max(nanos, recentNanos / 2);
+        ids.forEach(suspects::remove);
+        if (++successes == FACTOR) {
+            successes = 0;
+            batchSize = (int) Math.min(Integer.MAX_VALUE, (long) batchSize * FACTOR);
+        }
+    }
+
+    synchronized void failed(List<String> ids, boolean timedOut) {
+        successes = 0;
+        if (ids.size() > 1) {
+            batchSize = (ids.size() + FACTOR - 1) / FACTOR;
+        } else if (timedOut) {
+            suspects.computeIfAbsent(ids.get(0), id -> new Suspect()).timedOutAt = System.nanoTime();
+            if (suspects.size() > MAX_SUSPECTS) {
+                suspects.remove(suspects.keySet().iterator().next());
+            }
+        } else {
+            suspects.remove(ids.get(0));
+        }
+    }
+
+    synchronized boolean isSuspect(String id) {
+        return suspects.containsKey(id);
+    }
+
+    /** Lets a child that runs no probes try its older suspects again. */
+    public synchronized void expireSuspects() {
+        suspects.values().removeIf(suspect -> System.nanoTime() - suspect.timedOutAt > fullLimit());
+    }
+
+    synchronized void requestProbe(String id) {
+        nextProbe = id;
+    }
+
+    public synchronized Optional<String> takeProbeRequest() {
+        Optional<String> id = Optional.ofNullable(nextProbe);
+        nextProbe = null;
+        return id;
+    }
+
+    synchronized long probeLimit(String id) {
+        Suspect suspect = suspects.get(id);
+        return suspect == null || !suspect.failedBefore || System.nanoTime() - nextFullRetry >= 0 ? fullLimit() : limit();
+    }
+
+    synchronized void probed(String id, long nanos, @Nullable String failure) {
+        Suspect suspect = suspects.computeIfAbsent(id, unused -> new Suspect());
+        suspect.probe = new Probe(failure);
+        long now = System.nanoTime();
+        if (failure == null) {
+            recentNanos = Math.max(nanos, recentNanos);
+        } else if (!suspect.failedBefore || now - nanos - nextFullRetry >= 0) {
+            suspect.failedBefore = true;
+nextFullRetry = now + PROBE_PAUSE * nanos;
+        }
+    }
+
+    synchronized @Nullable Probe takeProbe(String id) {
+        Suspect suspect = suspects.get(id);
+        if (suspect == null) {
+            return null;
+        }
+        Probe probe = suspect.probe;
+        suspect.probe = null;
+        return probe;
+    }
+}

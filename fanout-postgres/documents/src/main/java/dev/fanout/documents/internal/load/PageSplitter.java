@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.load;
+
+import java.util.List;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.Collection;
+import java.time.Duration;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import org.jspecify.annotations.Nullable;
+import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.documents.internal.sql.Failures;
+import dev.fanout.documents.internal.definition.Definition;
+/**
+ * Runs loads under a savepoint and a time limit. If one fails, it continues with smaller batches until the failing documents
+ * are alone. Used for one transaction.
+ */
+final class PageSplitter {
+
+    /** What happens to the ids. */
+    interface Work {
+
+        /** Must end with {@code end-load.sql}, and keep no result if it throws. */
+        void load(List<String> ids) throws Exception;
+
+        void failed(String id, String cause) throws SQLException;
+
+        /** Receives an id that is no value of the id's type, so that no row can have it. Must end like a load. */
+        void impossible(String id) throws SQLException;
+    }
+
+    private final Definition definition;
+    private final LoadStatements statements;
+    private final LoadHistory history;
+    private final Sql sql;
+    private final Connection tx;
+
+    PageSplitter(Definition definition, LoadStatements statements, LoadHistory history, Sql sql, Connection tx) {
+        this.definition = definition;
+        this.statements = statements;
+        this.history = history;
+        this.sql = sql;
+        this.tx = tx;
+    }
+
+    /** Returns the ids that are left because they await a probe, or because it is time to release the lock. */
+    List<String> run(Collection<String> ids, Work work) throws Exception {
+        long start = System.nanoTime();
+        List<String> ordinary = new ArrayList<>();
+        List<String> left = new ArrayList<>();
+        for (String id : new LinkedHashSet<>(ids)) {
+            LoadHistory.Probe probe = history.takeProbe(id);
+            if (probe == null) {
+                (history.isSuspect(id) ? left : ordinary).add(id);
+            } else if (probe.failure() != null) {
+                work.failed(id, probe.failure());
+            } else {
+                Exception timeout = attempt(List.of(id), history.limit(), work);
+                if (timeout != null) {
+                    work.failed(id, Failures.describeTimeout(timeout));
+                }
+            }
+        }
+        int done = 0;
+        boolean loaded = false;
+        for (boolean first = true; done < ordinary.size(); first = false) {
+            long elapsed = System.nanoTime() - start;
+            boolean late = elapsed > 2 * history.usualLimit();
+            if (!first && late && (done > 0 || elapsed > history.fullLimit() - history.limit())) {
+                break;
+            }
+            int size = Math.min(ordinary.size() - done, Math.min(definition.pageSize, history.batchSize()));
+            List<String> batch = ordinary.subList(done, done + size);
+            if (attempt(batch, history.limit(), work) == null) {
+                done += size;
+                loaded = true;
+            } else if (size == 1) {
+                left.add(ordinary.get(done++));
+            }
+        }
+        // A probe can take long, so it waits until nothing else loads. If all documents are slow, it raises their limit.
+        if (!loaded && left.size() > (ordinary.isEmpty() ? 0 : 2)) {
+            history.requestProbe(left.get(0));
+        }
+        left.addAll(ordinary.subList(done, ordinary.size()));
+        return left;
+    }
+
+    /** Returns null if the ids are dealt with, and otherwise the failure of a batch or the timeout of one document. */
+    private @Nullable Exception attempt(List<String> ids, long limit, Work work) throws Exception {
+        begin(limit);
+        long start = System.nanoTime();
+        try {
+            work.load(ids);
+            history.succeeded(ids, System.nanoTime() - start);
+            return null;
+        } catch (Exception failure) {
+            boolean timedOut = timedOut(failure, start);
+            boolean general = !timedOut && Failures.isGeneral(failure) && !Failures.isResourceLimit(failure);
+            if (general && (definition.loader != null || !Failures.mayDependOnValue(failure))) {
+                throw failure;
+            }
+            // Comes first, because a Java loader that hung may have lost the connection.
+            history.failed(ids, timedOut);
+            undo(failure);
+            if (general) {
+                // Throws if the statement also fails without any row.
+                LoadStatements.Bound empty = statements.load(List.of());
+                Sql.run(tx, empty.text(), empty.arguments().toArray());
+            }
+            if (timedOut || ids.size() > 1) {
+                return failure;
+            }
+            if (isPossible(ids)) {
+                work.failed(ids.get(0), Failures.describeDocument(failure));
+            } else {
+                begin(history.fullLimit());
+                work.impossible(ids.get(0));
+            }
+            return null;
+        }
+    }
+
+    /** Finds out whether a suspect loads in time. The load that follows reports any other failure. */
+    void probe(String id, Work work) throws Exception {
+        begin(history.probeLimit(id));
+        long start = System.nanoTime();
+        try {
+            work.load(List.of(id));
+            history.probed(id, System.nanoTime() - start, null);
+        } catch (Exception failure) {
+            history.probed(id, System.nanoTime() - start, timedOut(failure, start) ? Failures.describeTimeout(failure) : null);
+            undo(failure);
+        }
+    }
+
+    /** The server cannot cancel a Java loader. The engine interrupts it after the handler timeout. */
+    private boolean timedOut(Exception failure, long start) {
+        return Failures.isTimeout(failure)
+                || (definition.loader != null && System.nanoTime() - start > history.fullLimit());
+    }
+
+    private void begin(long nanos) throws SQLException {
+        Sql.run(tx, sql.get("begin-load"), Math.max(1, Duration.ofNanos(nanos).toMillis()));
+    }
+
+    private void undo(Exception failure) throws Exception {
+        if (failure instanceof InterruptedException) {
+            throw failure;
+        }
+        Sql.run(tx, sql.get("undo-load"));
+    }
+
+    private boolean isPossible(List<String> id) throws SQLException {
+        Savepoint before = tx.setSavepoint();
+        try {
+            LoadStatements.Bound cast = statements.cast(id);
+            Sql.run(tx, cast.text(), cast.arguments().toArray());
+            tx.releaseSavepoint(before);
+            return true;
+        } catch (SQLException e) {
+            if (Failures.isGeneral(e)) {
+                throw e;
+            }
+            tx.rollback(before);
+            return false;
+        }
+    }
+}

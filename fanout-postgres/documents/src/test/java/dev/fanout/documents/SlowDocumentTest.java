@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents;
+
+import java.util.List;
+import java.time.Duration;
+import java.sql.Connection;
+import dev.fanout.EntityRef;
+import dev.fanout.Settings;
+import dev.fanout.AuditSource;
+import dev.fanout.Applied;
+import dev.fanout.testkit.TestDatabase;
+import dev.fanout.testkit.FanoutTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.BeforeEach;
+import dev.fanout.documents.internal.sql.Sql;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import com.zaxxer.hikari.HikariDataSource;
+
+/** Checks which load failures are attributed to a document. */
+@FanoutTest
+class SlowDocumentTest {
+
+    private static final String SLEEPING = "pg_sleep(n)::text || name";
+
+    private final TestDatabase database;
+
+    SlowDocumentTest(TestDatabase database) {
+        this.database = database;
+    }
+
+    @BeforeEach
+    void createTable() {
+        Node.reset(database);
+        database.execute("create table item (id int primary key, name text, n numeric);"
+                + " insert into item select i, 'old', 0 from generate_series(1, 8) i");
+    }
+
+    @Test
+    @Tag("long")
+    void a_document_over_the_statement_timeout_fails_alone_and_recovers() {
+        try (HikariDataSource pool = pool("set statement_timeout = '3s'"); Node node = new Node(pool, items(SLEEPING)).settled()) {
+            database.execute("update item set name = 'new', n = case id when 3 then 600 else 0 end");
+
+            assertThat(node.documents.awaitApplied("store", Node.PATIENCE)).isEqualTo(Applied.PARKED);
+            assertThat(node.documents.failures(10)).containsOnlyKeys("3");
+            assertThat(node.documents.failures(10).get("3")).contains("statement_timeout");
+            assertThat(database.column("select id from store where document <> '\"new\"'")).containsExactly("3");
+
+            database.execute("update item set n = 0");
+            node.applied();
+            assertThat(Node.stored(database)).containsEntry("3", "\"new\"");
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void a_backfill_fails_only_the_document_that_exceeds_the_handler_timeout() {
+        database.execute("update item set n = case id when 3 then 600 when 5 then 1 else 0 end");
+        Settings settings = Settings.defaults().withHandlerTimeout(Duration.ofSeconds(6));
+        try (HikariDataSource pool = database.pool(6); Node node = new Node(pool, items(SLEEPING), builder -> builder.settings(settings)).settled()) {
+            assertThat(node.documents.failures(10)).containsOnlyKeys("3");
+            assertThat(Node.stored(database)).hasSize(7);
+        }
+    }
+
+    @Test
+    void a_slow_page_fails_no_document() throws Exception {
+        database.execute("update item set n = 0.13");
+
+        assertThat(failing(items(SLEEPING).auditSource(database.dataSource()))).isEmpty();
+    }
+
+    @Test
+    void a_lock_wait_fails_no_document() throws Exception {
+        AuditSource source = items("name").auditSource(database.dataSource());
+        assertThat(failing(source)).isEmpty();
+        try (Connection migration = database.connect()) {
+            migration.setAutoCommit(false);
+            Sql.run(migration, "lock table item");
+
+            assertThatThrownBy(() -> source.read(List.of(EntityRef.of("item", "1")))).hasStackTraceContaining("lock timeout");
+        }
+    }
+
+    @Test
+    void a_resource_limit_or_an_unsupported_value_fails_one_document() throws Exception {
+        database.execute("update item set n = case id when 3 then 1000000 when 5 then 'NaN' else n end");
+        try (HikariDataSource pool = pool("set temp_file_limit = 0; set work_mem = '64kB'")) {
+            assertThat(failing(items("(select count(*) from generate_series(1, n::int))").auditSource(pool))).containsExactly("3", "5");
+        }
+    }
+
+    private static List<String> failing(AuditSource source) throws Exception {
+        List<AuditSource.Row> rows = source.rows(null, 100).items();
+        assertThat(rows).hasSize(8);
+        return rows.stream().filter(row -> row.value() == null).map(row -> row.entity().id()).toList();
+    }
+
+    /** The function is declared stable, so that listing the ids does not call it. */
+    private Documents items(String value) {
+        database.execute("create or replace function render(name text, n numeric) returns jsonb stable language plpgsql"
+                + " as $$ begin return to_jsonb(" + value + "); end $$");
+        return Documents.of("item").query("select id, render(name, n) as document from item").table("item", "id").installTriggers();
+    }
+
+    private HikariDataSource pool(String settings) {
+        HikariDataSource pool = new HikariDataSource();
+        pool.setDataSource(database.dataSource());
+        pool.setMaximumPoolSize(6);
+        pool.setConnectionInitSql(settings);
+        return pool;
+    }
+}
