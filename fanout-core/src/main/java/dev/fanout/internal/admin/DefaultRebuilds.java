@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.admin;
 
-import java.util.Map;
-import dev.fanout.EntityRef;
-import dev.fanout.Settings;
-import dev.fanout.spi.internal.DirectAppends;
 import dev.fanout.Append;
 import dev.fanout.Baseline;
+import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import dev.fanout.HistoryPolicy;
 import dev.fanout.Inspector.DocumentStatus;
 import dev.fanout.Progress;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
+import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.UnknownChildException;
@@ -28,12 +26,14 @@ import dev.fanout.spi.Platform;
 import dev.fanout.spi.RebuildRequests;
 import dev.fanout.spi.RebuildRequests.Answer;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.DirectAppends;
 import dev.fanout.spi.internal.DocumentOperations;
 import dev.fanout.spi.internal.HistoryPolicies;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -75,11 +75,15 @@ public final class DefaultRebuilds<T> implements Rebuilds<T>, DirectAppends<T> {
         var config = engine.engineConfig();
         if (config.fanoutInterceptorChain().interceptsAppends()
                 || !config.upcasters().stamp(eventType, Map.of()).isEmpty()
-                || !config.upcasters().stampTombstone(entityType + ".deleted", Map.of()).isEmpty()) {
+                || !config.upcasters()
+                        .stampTombstone(entityType + ".deleted", Map.of())
+                        .isEmpty()) {
             return Optional.empty();
         }
         Append sample = Append.to(EntityRef.of(entityType, "any"));
-        return Optional.of(engine.routingTable(tx, List.of(sample)).of(sample).streams().stream().map(Layout.Stream::no).toList());
+        return Optional.of(engine.routingTable(tx, List.of(sample)).of(sample).streams().stream()
+                .map(Layout.Stream::no)
+                .toList());
     }
 
     @Override

@@ -35,7 +35,11 @@ public final class FanoutInterceptorChain {
     public boolean interceptsAppends() {
         return interceptors.stream().anyMatch(interceptor -> {
             try {
-                return interceptor.getClass().getMethod("beforeAppend", List.class).getDeclaringClass() != FanoutInterceptor.class;
+                return interceptor
+                                .getClass()
+                                .getMethod("beforeAppend", List.class)
+                                .getDeclaringClass()
+                        != FanoutInterceptor.class;
             } catch (NoSuchMethodException | LinkageError unknown) {
                 return true;
             }

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents;
 
-import java.sql.Connection;
-import java.sql.SQLException;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Audit;
 import dev.fanout.AuditSource;
-import dev.fanout.testkit.TestDatabase;
-import dev.fanout.testkit.FanoutTest;
 import dev.fanout.documents.internal.sql.Sql;
-import static org.assertj.core.api.Assertions.assertThat;
-import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import java.sql.Connection;
+import java.sql.SQLException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -27,7 +28,8 @@ class LoadCostTest {
             id   | 45  | item i left join (select unindexed, sum(stars) s from review group by 1) r on r.unindexed = i.id
             id   | 45  | item i left join shared r on r.id = i.id left join shared q on q.id = i.id + 1
             """)
-    void reads_a_joined_table_once_or_at_worst_once_per_page(String id, int reads, String from, TestDatabase database) throws Exception {
+    void reads_a_joined_table_once_or_at_worst_once_per_page(String id, int reads, String from, TestDatabase database)
+            throws Exception {
         database.execute("""
                 drop table if exists item, review;
                 create table item as select i as id, 1 as b from generate_series(1, 2000) i;
@@ -39,7 +41,9 @@ class LoadCostTest {
                 """);
         try (HikariDataSource pool = database.pool(1)) {
             AuditSource source = Documents.of("item")
-                    .query("with shared as (select id, sum(stars) s from review group by id) select i.id, i.b, to_jsonb(r.s) as document from " + from)
+                    .query(
+                            "with shared as (select id, sum(stars) s from review group by id) select i.id, i.b, to_jsonb(r.s) as document from "
+                                    + from)
                     .idColumns(id.split(","))
                     .auditSource(pool);
             long before = reviewsRead(pool);
@@ -59,8 +63,11 @@ class LoadCostTest {
     private static long reviewsRead(HikariDataSource pool) throws SQLException {
         try (Connection connection = pool.getConnection()) {
             Sql.run(connection, "select pg_stat_force_next_flush()");
-            return Long.parseLong(Sql.texts(connection, "select pg_stat_get_tuples_returned('review'::regclass)"
-                    + " + pg_stat_get_tuples_returned('review_id'::regclass)").get(0));
+            return Long.parseLong(Sql.texts(
+                            connection,
+                            "select pg_stat_get_tuples_returned('review'::regclass)"
+                                    + " + pg_stat_get_tuples_returned('review_id'::regclass)")
+                    .get(0));
         }
     }
 }

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents;
 
-import java.util.List;
-import dev.fanout.Append;
-import dev.fanout.Applied;
-import dev.fanout.testkit.TestDatabase;
-import dev.fanout.testkit.FanoutTest;
-import org.junit.jupiter.api.Test;
-import dev.fanout.documents.internal.sql.Keys;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.zaxxer.hikari.HikariDataSource;
-import dev.fanout.FanoutInterceptor;
+import dev.fanout.Append;
 import dev.fanout.Appended;
+import dev.fanout.Applied;
+import dev.fanout.FanoutInterceptor;
+import dev.fanout.documents.internal.sql.Keys;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
 
 /** Compares the events that the server appends with those of the engine, which an interceptor forces. */
 @FanoutTest
@@ -27,7 +28,9 @@ class PublishingTest {
                 return new Scope() {
                     @Override
                     public void appended(List<Appended> results) {
-                        intercepted.addAndGet(results.size());
+                        results.stream()
+                                .filter(result -> result.entity().type().equals("item"))
+                                .forEach(result -> intercepted.incrementAndGet());
                     }
 
                     @Override
@@ -48,8 +51,11 @@ class PublishingTest {
                 insert into item values ('long', 't', to_jsonb(repeat('x', 60000))), ('medium', 't', to_jsonb(repeat('x', 2000))),
                                         (repeat('é', 512), 'é', 'null'), ('none', 't', null)
                 """);
-        Documents items = Documents.of("item").query("select * from item").table("item", "id").stream(s -> s.partitions(3)).installTriggers();
-        try (HikariDataSource pool = database.pool(6); Node node = new Node(pool, items, builder -> builder.interceptor(interceptor)).settled()) {
+        Documents items = Documents.of("item").query("select * from item").table("item", "id").stream(
+                        s -> s.partitions(3))
+                .installTriggers();
+        try (HikariDataSource pool = database.pool(6);
+                Node node = new Node(pool, items, builder -> builder.interceptor(interceptor)).settled()) {
             node.fanout.repartition("item", 5);
             database.execute("""
                     update item set tenant = 'moved' where id = '1';
@@ -61,7 +67,8 @@ class PublishingTest {
                         ('name', 't', jsonb_build_object(repeat('x', 50001), 1))
                     """);
             assertThat(node.documents.awaitApplied("store", Node.PATIENCE)).isEqualTo(Applied.PARKED);
-            assertThat(node.documents.failures(20)).containsOnlyKeys("", "x".repeat(513), "tab", "null", "huge", "number", "deep", "name");
+            assertThat(node.documents.failures(20))
+                    .containsOnlyKeys("", "x".repeat(513), "tab", "null", "huge", "number", "deep", "name");
             assertThat(node.documents.state().documents()).isEqualTo(22);
             assertThat(database.text("select state #>> '{}' from fanout.entity where type = 'item' and id = '4'"))
                     .isEqualTo(Keys.hash("{\"é\": 4}", 16));

@@ -1,22 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents;
 
-import java.util.List;
-import java.time.Duration;
-import java.sql.Connection;
-import dev.fanout.EntityRef;
-import dev.fanout.Settings;
-import dev.fanout.AuditSource;
-import dev.fanout.Applied;
-import dev.fanout.testkit.TestDatabase;
-import dev.fanout.testkit.FanoutTest;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.BeforeEach;
-import dev.fanout.documents.internal.sql.Sql;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.Applied;
+import dev.fanout.AuditSource;
+import dev.fanout.EntityRef;
+import dev.fanout.Settings;
+import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Checks which load failures are attributed to a document. */
 @FanoutTest
@@ -40,13 +41,15 @@ class SlowDocumentTest {
     @Test
     @Tag("long")
     void a_document_over_the_statement_timeout_fails_alone_and_recovers() {
-        try (HikariDataSource pool = pool("set statement_timeout = '3s'"); Node node = new Node(pool, items(SLEEPING)).settled()) {
+        try (HikariDataSource pool = pool("set statement_timeout = '3s'");
+                Node node = new Node(pool, items(SLEEPING)).settled()) {
             database.execute("update item set name = 'new', n = case id when 3 then 600 else 0 end");
 
             assertThat(node.documents.awaitApplied("store", Node.PATIENCE)).isEqualTo(Applied.PARKED);
             assertThat(node.documents.failures(10)).containsOnlyKeys("3");
             assertThat(node.documents.failures(10).get("3")).contains("statement_timeout");
-            assertThat(database.column("select id from store where document <> '\"new\"'")).containsExactly("3");
+            assertThat(database.column("select id from store where document <> '\"new\"'"))
+                    .containsExactly("3");
 
             database.execute("update item set n = 0");
             node.applied();
@@ -58,8 +61,9 @@ class SlowDocumentTest {
     @Tag("long")
     void a_backfill_fails_only_the_document_that_exceeds_the_handler_timeout() {
         database.execute("update item set n = case id when 3 then 600 when 5 then 1 else 0 end");
-        Settings settings = Settings.defaults().withHandlerTimeout(Duration.ofSeconds(6));
-        try (HikariDataSource pool = database.pool(6); Node node = new Node(pool, items(SLEEPING), builder -> builder.settings(settings)).settled()) {
+        Settings settings = Settings.defaults().handlerTimeout(Duration.ofSeconds(6));
+        try (HikariDataSource pool = database.pool(6);
+                Node node = new Node(pool, items(SLEEPING), builder -> builder.settings(settings)).settled()) {
             assertThat(node.documents.failures(10)).containsOnlyKeys("3");
             assertThat(Node.stored(database)).hasSize(7);
         }
@@ -80,29 +84,51 @@ class SlowDocumentTest {
             migration.setAutoCommit(false);
             Sql.run(migration, "lock table item");
 
-            assertThatThrownBy(() -> source.read(List.of(EntityRef.of("item", "1")))).hasStackTraceContaining("lock timeout");
+            assertThatThrownBy(() -> source.read(List.of(EntityRef.of("item", "1"))))
+                    .hasStackTraceContaining("lock timeout");
+        }
+    }
+
+    /** HikariCP closes a connection after SQLSTATE 0A000. */
+    @Test
+    @Tag("long")
+    void a_value_whose_error_closes_the_connection_fails_one_document() {
+        database.execute(
+                "insert into item select i, 'old', 0 from generate_series(9, 64) i; update item set n = 'NaN' where id = 60");
+        try (HikariDataSource pool = database.pool(6);
+                Node node = new Node(pool, items("n::int")).settled()) {
+            assertThat(node.documents.failures(10)).containsOnlyKeys("60");
+            assertThat(Node.stored(database)).hasSize(63);
         }
     }
 
     @Test
-    void a_resource_limit_or_an_unsupported_value_fails_one_document() throws Exception {
-        database.execute("update item set n = case id when 3 then 1000000 when 5 then 'NaN' else n end");
+    void a_resource_limit_or_a_syntax_error_in_a_value_fails_one_document() throws Exception {
+        database.execute("update item set n = 1000000 where id = 3; update item set name = 'a & &' where id = 5");
         try (HikariDataSource pool = pool("set temp_file_limit = 0; set work_mem = '64kB'")) {
-            assertThat(failing(items("(select count(*) from generate_series(1, n::int))").auditSource(pool))).containsExactly("3", "5");
+            assertThat(failing(items("name::tsquery::text || (select count(*) from generate_series(1, n::int))")
+                            .auditSource(pool)))
+                    .containsExactly("3", "5");
         }
     }
 
     private static List<String> failing(AuditSource source) throws Exception {
         List<AuditSource.Row> rows = source.rows(null, 100).items();
         assertThat(rows).hasSize(8);
-        return rows.stream().filter(row -> row.value() == null).map(row -> row.entity().id()).toList();
+        return rows.stream()
+                .filter(row -> row.value() == null)
+                .map(row -> row.entity().id())
+                .toList();
     }
 
     /** The function is declared stable, so that listing the ids does not call it. */
     private Documents items(String value) {
         database.execute("create or replace function render(name text, n numeric) returns jsonb stable language plpgsql"
                 + " as $$ begin return to_jsonb(" + value + "); end $$");
-        return Documents.of("item").query("select id, render(name, n) as document from item").table("item", "id").installTriggers();
+        return Documents.of("item")
+                .query("select id, render(name, n) as document from item")
+                .table("item", "id")
+                .installTriggers();
     }
 
     private HikariDataSource pool(String settings) {

@@ -4,10 +4,7 @@ package dev.fanout.documents.internal.analysis;
 import dev.fanout.documents.internal.sql.Column;
 import dev.fanout.documents.internal.sql.Keys;
 import dev.fanout.documents.internal.sql.Sql;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /**
  * The rows of the documents.
@@ -39,5 +36,4 @@ public record DocumentQuery(String from, List<Column> id, boolean hasTenant, boo
     private static String qualified(Column column) {
         return "d." + Sql.quote(column.name());
     }
-
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.audit;
 
-import dev.fanout.documents.internal.load.LoadHistory;
 import dev.fanout.Append;
 import dev.fanout.Audit;
 import dev.fanout.AuditSource;
@@ -10,6 +9,7 @@ import dev.fanout.FanoutException;
 import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
 import dev.fanout.documents.internal.await.ChangeWaiter;
 import dev.fanout.documents.internal.load.DocumentReader;
+import dev.fanout.documents.internal.load.LoadHistory;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.runtime.RefreshQueue;
 import dev.fanout.documents.internal.sql.Sql;
@@ -42,8 +42,8 @@ public final class DeclaredAuditSource implements AuditSource {
 
     public DeclaredAuditSource(OpenDefinition context) {
         this.context = context;
-this.history = new LoadHistory(context);
-this.expected = new ExpectedRows(context.name());
+        this.history = new LoadHistory(context);
+        this.expected = new ExpectedRows(context.name());
     }
 
     @Override

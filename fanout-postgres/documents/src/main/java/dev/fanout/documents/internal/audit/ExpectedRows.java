@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.audit;
 
-import java.util.List;
-import java.util.Map;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
-import dev.fanout.EntityRef;
 import dev.fanout.Audit;
 import dev.fanout.AuditSource;
-import dev.fanout.documents.internal.sql.Keys;
+import dev.fanout.EntityRef;
 import dev.fanout.documents.internal.analysis.DocumentQuery;
 import dev.fanout.documents.internal.load.DocumentReader;
 import dev.fanout.documents.internal.load.DocumentReader.Loaded;
+import dev.fanout.documents.internal.sql.Keys;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Turns documents into an audit's rows. A document that cannot be computed has a row without a value. Thread-safe.
@@ -38,7 +38,8 @@ final class ExpectedRows {
     }
 
     /** A position is a hash of the id's columns and the last id. One of another definition starts the listing again. */
-    Audit.Page<AuditSource.Row> page(DocumentReader reader, DocumentQuery source, @Nullable String position, int limit) throws Exception {
+    Audit.Page<AuditSource.Row> page(DocumentReader reader, DocumentQuery source, @Nullable String position, int limit)
+            throws Exception {
         String prefix = Keys.hash(source.id().toString(), 4) + ":";
         String after = position != null && position.startsWith(prefix) ? position.substring(prefix.length()) : null;
         Listing listing = after == null ? null : take(prefix + after);
@@ -60,8 +61,10 @@ final class ExpectedRows {
     }
 
     List<AuditSource.Row> read(DocumentReader reader, List<EntityRef> entities) throws Exception {
-        List<EntityRef> own = entities.stream().filter(entity -> entity.type().equals(type)).toList();
-        Map<String, Loaded> documents = reader.read(own.stream().map(EntityRef::id).toList());
+        List<EntityRef> own =
+                entities.stream().filter(entity -> entity.type().equals(type)).toList();
+        Map<String, Loaded> documents =
+                reader.read(own.stream().map(EntityRef::id).toList());
         List<AuditSource.Row> rows = new ArrayList<>();
         for (EntityRef entity : own) {
             Loaded loaded = documents.get(entity.id());

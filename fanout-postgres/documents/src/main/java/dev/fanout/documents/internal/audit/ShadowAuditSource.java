@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.audit;
 
-import dev.fanout.Settings;
-import dev.fanout.documents.internal.load.LoadHistory;
 import dev.fanout.Audit;
 import dev.fanout.AuditSource;
 import dev.fanout.Codec;
 import dev.fanout.EntityRef;
+import dev.fanout.Settings;
 import dev.fanout.documents.internal.analysis.DefinitionAnalyzer;
 import dev.fanout.documents.internal.analysis.DocumentQuery;
 import dev.fanout.documents.internal.definition.Definition;
 import dev.fanout.documents.internal.load.DocumentReader;
+import dev.fanout.documents.internal.load.LoadHistory;
 import dev.fanout.documents.internal.runtime.Transactions;
 import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
@@ -32,15 +32,15 @@ public final class ShadowAuditSource implements AuditSource {
     private final Definition definition;
     private final DataSource dataSource;
     private final Sql sql;
-private final ExpectedRows expected;
-private final LoadHistory history = new LoadHistory(Settings.defaults()::handlerTimeout);
+    private final ExpectedRows expected;
+    private final LoadHistory history = new LoadHistory(Settings.defaults()::handlerTimeout);
     private volatile @Nullable DocumentQuery described;
     private @Nullable Codec codec;
 
     public ShadowAuditSource(Definition definition, DataSource dataSource) {
         this.definition = definition;
         this.dataSource = dataSource;
-this.expected = new ExpectedRows(definition.name);
+        this.expected = new ExpectedRows(definition.name);
         this.sql = new Sql(definition.schema);
     }
 

@@ -8,6 +8,7 @@ import dev.fanout.documents.internal.runtime.RefreshQueue;
 import dev.fanout.documents.internal.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -31,12 +32,14 @@ public final class DeletionGuard {
     private final AnalyzedDefinition plan;
     private final Sql sql;
     private final Connection tx;
+    private final LoadHistory history;
 
-    public DeletionGuard(OpenDefinition context, AnalyzedDefinition plan, Connection tx) {
+    public DeletionGuard(OpenDefinition context, AnalyzedDefinition plan, Connection tx, LoadHistory history) {
         this.context = context;
         this.plan = plan;
         this.sql = context.sql();
         this.tx = tx;
+        this.history = history;
     }
 
     /** Returns whether so many deletions need no confirmation. */
@@ -45,23 +48,27 @@ public final class DeletionGuard {
                 || (deletions <= FEW && deletions < documents);
     }
 
-    /** Publishes a batch of ordinary changes. */
-    public void publishChanges(Collection<String> ids) throws Exception {
-        publish(ids, false, ids.size() <= FEW);
+    /** Publishes a batch of ordinary changes, and returns the unfinished ids. */
+    public List<String> publishChanges(Collection<String> ids) throws Exception {
+        return publish(ids, false, ids.size() <= FEW);
     }
 
-    /** Publishes a page of a job. */
-    public void publish(Collection<String> ids, boolean force) throws Exception {
-        publish(ids, force, false);
+    /** Publishes a page of a job, and returns the unfinished ids. */
+    public List<String> publish(Collection<String> ids, boolean force) throws Exception {
+        return publish(ids, force, false);
     }
 
-    private void publish(Collection<String> ids, boolean force, boolean small) throws Exception {
-        DocumentPublisher publisher = new DocumentPublisher(context, plan, tx, force, false);
+    private List<String> publish(Collection<String> ids, boolean force, boolean small) throws Exception {
+        DocumentPublisher publisher = new DocumentPublisher(context, plan, tx, history, force, false);
         publisher.publish(ids);
         List<String> deletable = admit(publisher.deferred(), small);
+        List<String> unfinished = new ArrayList<>(publisher.unfinished());
         if (!deletable.isEmpty()) {
-            new DocumentPublisher(context, plan, tx, force, true).publish(deletable);
+            DocumentPublisher deleter = new DocumentPublisher(context, plan, tx, history, force, true);
+            deleter.publish(deletable);
+            unfinished.addAll(deleter.unfinished());
         }
+        return unfinished;
     }
 
     /** Returns those of the absent documents that may be deleted now, and postpones the others. */

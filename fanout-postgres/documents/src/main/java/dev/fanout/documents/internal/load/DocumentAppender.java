@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.load;
 
-import java.util.List;
-import java.util.Map;
+import dev.fanout.Append;
+import dev.fanout.Codec;
+import dev.fanout.EntityRef;
+import dev.fanout.documents.internal.runtime.OpenDefinition;
+import dev.fanout.spi.internal.DirectAppends;
+import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.sql.Connection;
-import dev.fanout.Append;
-import dev.fanout.EntityRef;
-import dev.fanout.Codec;
-import dev.fanout.spi.internal.DirectAppends;
-import dev.fanout.documents.internal.runtime.OpenDefinition;
+import java.util.List;
+import java.util.Map;
 import java.util.WeakHashMap;
 
 /** Decides which events the server may append, and passes the others to the engine. Used for one batch. */

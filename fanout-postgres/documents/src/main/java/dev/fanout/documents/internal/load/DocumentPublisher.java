@@ -1,27 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.load;
 
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.ArrayList;
-import java.util.LinkedHashSet;
-import java.util.Collection;
-import java.util.Objects;
-import java.util.function.Predicate;
+import dev.fanout.FanoutException;
+import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
+import dev.fanout.documents.internal.load.DocumentReader.Loaded;
+import dev.fanout.documents.internal.runtime.OpenDefinition;
+import dev.fanout.documents.internal.sql.Keys;
+import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.spi.internal.DirectAppends;
 import java.sql.Connection;
-import java.sql.SQLException;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import dev.fanout.FanoutException;
-import dev.fanout.Settings;
-import dev.fanout.spi.internal.DirectAppends;
-import dev.fanout.documents.internal.sql.Sql;
-import dev.fanout.documents.internal.sql.Keys;
-import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
-import dev.fanout.documents.internal.runtime.OpenDefinition;
-import dev.fanout.documents.internal.load.DocumentReader.Loaded;
 
 /**
  * Loads documents, compares them with their last content, and appends those that differ. Changes, backfills and
@@ -55,7 +53,12 @@ public final class DocumentPublisher {
      * @param mayDelete whether to append tombstones, or only to collect their ids in {@link #deferred()}
      */
     public DocumentPublisher(
-            OpenDefinition context, AnalyzedDefinition plan, Connection tx, LoadHistory history, boolean force, boolean mayDelete) {
+            OpenDefinition context,
+            AnalyzedDefinition plan,
+            Connection tx,
+            LoadHistory history,
+            boolean force,
+            boolean mayDelete) {
         this.context = context;
         this.engine = DocumentAppender.engine(context);
         this.sql = context.sql();
@@ -112,13 +115,17 @@ public final class DocumentPublisher {
         arguments.add(DocumentAppender.directBytes(context));
         addCommonArguments(arguments, ids);
         arguments.add(limit);
-        execute(sql.fill("publish-documents", Map.of("load", load.text())), arguments, Math.max(2, FETCH_BYTES / limit), row -> {
-            if (row.getInt("size") > limit) {
-                throw new FanoutException("the document has " + row.getInt("size") + " bytes, over the limit of " + limit
-                        + " (Settings.payloadBytes); select less");
-            }
-            return row.getString("document");
-        });
+        execute(
+                sql.fill("publish-documents", Map.of("load", load.text())),
+                arguments,
+                Math.max(2, FETCH_BYTES / limit),
+                row -> {
+                    if (row.getInt("size") > limit) {
+                        throw new FanoutException("the document has " + row.getInt("size")
+                                + " bytes, over the limit of " + limit + " (Settings.payloadBytes); select less");
+                    }
+                    return row.getString("document");
+                });
     }
 
     private void publishLoaded(List<String> ids, Map<String, Loaded> documents) throws SQLException {
@@ -126,7 +133,9 @@ public final class DocumentPublisher {
         addCommonArguments(arguments, ids);
         arguments.add(documents.keySet());
         arguments.add(documents.values().stream().map(Loaded::tenant).toList());
-        arguments.add(documents.values().stream().map(loaded -> Keys.hash(json(loaded), 16)).toList());
+        arguments.add(documents.values().stream()
+                .map(loaded -> Keys.hash(json(loaded), 16))
+                .toList());
         execute(sql.get("publish-digests"), arguments, 0, row -> json(documents.get(row.getString("id"))));
     }
 
@@ -139,12 +148,14 @@ public final class DocumentPublisher {
         arguments.add(ids);
         arguments.add(mayDelete);
         arguments.add(force);
-        arguments.add(engine.streams(tx, context.name(), context.name() + ".saved").orElse(null));
+        arguments.add(
+                engine.streams(tx, context.name(), context.name() + ".saved").orElse(null));
         arguments.add(engine.settings().wakeMode().name());
     }
 
     /** Runs a statement that calls {@code document_publish}, and appends the events that it leaves to the engine. */
-    private void execute(String text, List<@Nullable Object> arguments, int fetchSize, Sql.Row<String> json) throws SQLException {
+    private void execute(String text, List<@Nullable Object> arguments, int fetchSize, Sql.Row<String> json)
+            throws SQLException {
         DocumentAppender appender = new DocumentAppender(context, tx);
         List<String> written = new ArrayList<>();
         List<String> kept = new ArrayList<>();

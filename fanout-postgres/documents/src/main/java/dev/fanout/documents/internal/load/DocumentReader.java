@@ -1,22 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.load;
 
-import java.util.List;
-import java.util.Map;
-import java.util.LinkedHashMap;
-import java.util.Optional;
-import java.util.function.Supplier;
-import java.sql.Connection;
-import java.sql.SQLException;
-import java.sql.ResultSet;
-import org.jspecify.annotations.Nullable;
-import dev.fanout.FanoutException;
 import dev.fanout.Codec;
-import dev.fanout.documents.internal.sql.Sql;
-import dev.fanout.documents.internal.analysis.DocumentQuery;
+import dev.fanout.FanoutException;
 import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
+import dev.fanout.documents.internal.analysis.DocumentQuery;
 import dev.fanout.documents.internal.definition.Definition;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
+import dev.fanout.documents.internal.sql.Sql;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
 /** Computes documents in the JVM, without comparing or appending them. Used for one transaction. */
 public final class DocumentReader {
 
@@ -35,7 +36,13 @@ public final class DocumentReader {
         this(context.definition(), plan.source(), history, context.fanout()::codec, context.sql(), tx);
     }
 
-    public DocumentReader(Definition definition, DocumentQuery source, LoadHistory history, Supplier<Codec> codec, Sql sql, Connection tx) {
+    public DocumentReader(
+            Definition definition,
+            DocumentQuery source,
+            LoadHistory history,
+            Supplier<Codec> codec,
+            Sql sql,
+            Connection tx) {
         this.definition = definition;
         this.history = history;
         this.statements = new LoadStatements(source, history.shapes(), sql, tx);
@@ -74,7 +81,8 @@ public final class DocumentReader {
         LoadStatements.Bound load = statements.load(ids);
         Map<String, Loaded> rows = new LinkedHashMap<>();
         String query = sql.fill("read-documents", Map.of("load", load.text()));
-        for (Map.Entry<String, Loaded> row : Sql.query(tx, query, DocumentReader::row, load.arguments().toArray())) {
+        for (Map.Entry<String, Loaded> row :
+                Sql.query(tx, query, DocumentReader::row, load.arguments().toArray())) {
             if (rows.put(row.getKey(), row.getValue()) != null) {
                 throw new FanoutException("the query returns several rows with this id; aggregate them");
             }

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.load;
 
+import dev.fanout.documents.internal.runtime.OpenDefinition;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.LinkedHashMap;
 import java.util.Optional;
-import java.util.function.Supplier;
-import java.time.Duration;
-import org.jspecify.annotations.Nullable;
-import dev.fanout.documents.internal.runtime.OpenDefinition;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Remembers how the loads of one child or audit went, and derives the size and time limit of the next. Losing it costs only
  * time. Thread-safe.
@@ -34,7 +37,9 @@ public final class LoadHistory {
     private static final class Suspect {
         long timedOutAt = System.nanoTime();
         boolean failedBefore;
-        @Nullable Probe probe;
+
+        @Nullable
+        Probe probe;
     }
 
     /** The result of a probe. The failure is null if the document loaded in time. */
@@ -45,8 +50,9 @@ public final class LoadHistory {
     private final Map<String, Suspect> suspects = new LinkedHashMap<>();
     private int batchSize = Integer.MAX_VALUE;
     private int successes;
+    private Set<String> lastFailed = Set.of();
     private long recentNanos;
-private long nextFullRetry = System.nanoTime();
+    private long nextFullRetry = System.nanoTime();
     private @Nullable String nextProbe;
 
     public LoadHistory(OpenDefinition context) {
@@ -89,6 +95,7 @@ private long nextFullRetry = System.nanoTime();
 
     synchronized void failed(List<String> ids, boolean timedOut) {
         successes = 0;
+        lastFailed = Set.copyOf(ids);
         if (ids.size() > 1) {
             batchSize = (ids.size() + FACTOR - 1) / FACTOR;
         } else if (timedOut) {
@@ -98,6 +105,13 @@ private long nextFullRetry = System.nanoTime();
             }
         } else {
             suspects.remove(ids.get(0));
+        }
+    }
+
+    /** Moves the last failed batch to the front, so that the search narrows even if each failure ends the transaction. */
+    synchronized void sort(List<String> ids) {
+        if (!lastFailed.isEmpty()) {
+            ids.sort(Comparator.comparing(id -> !lastFailed.contains(id)));
         }
     }
 
@@ -122,7 +136,9 @@ private long nextFullRetry = System.nanoTime();
 
     synchronized long probeLimit(String id) {
         Suspect suspect = suspects.get(id);
-        return suspect == null || !suspect.failedBefore || System.nanoTime() - nextFullRetry >= 0 ? fullLimit() : limit();
+        return suspect == null || !suspect.failedBefore || System.nanoTime() - nextFullRetry >= 0
+                ? fullLimit()
+                : limit();
     }
 
     synchronized void probed(String id, long nanos, @Nullable String failure) {
@@ -133,7 +149,7 @@ private long nextFullRetry = System.nanoTime();
             recentNanos = Math.max(nanos, recentNanos);
         } else if (!suspect.failedBefore || now - nanos - nextFullRetry >= 0) {
             suspect.failedBefore = true;
-nextFullRetry = now + PROBE_PAUSE * nanos;
+            nextFullRetry = now + PROBE_PAUSE * nanos;
         }
     }
 

@@ -1,22 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.load;
 
-import java.util.List;
-import java.util.Map;
-import java.util.ArrayList;
-import java.util.function.IntFunction;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import java.util.regex.Pattern;
-import java.util.regex.Matcher;
+import dev.fanout.EntityRef;
+import dev.fanout.documents.internal.analysis.DocumentQuery;
+import dev.fanout.documents.internal.sql.Keys;
+import dev.fanout.documents.internal.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import dev.fanout.EntityRef;
-import dev.fanout.documents.internal.sql.Sql;
-import dev.fanout.documents.internal.sql.Keys;
-import dev.fanout.documents.internal.analysis.DocumentQuery;
+
 /**
  * Builds the query that loads some ids.
  *
@@ -68,14 +69,26 @@ final class LoadStatements {
     /** Returns a query of the first ids, or of those that follow one. */
     Bound list(@Nullable String after, int limit) {
         String columns = each(", ", this::column);
-        String condition = after == null ? "true" : "(" + columns + ") > (" + each(", ", i -> "(" + array(i) + ")[1]") + ")";
-        Map<String, String> parts = Map.of("id", Keys.expression(source.columns()), "columns", columns, "from", source.from(), "condition", condition, "limit", Integer.toString(limit));
+        String condition =
+                after == null ? "true" : "(" + columns + ") > (" + each(", ", i -> "(" + array(i) + ")[1]") + ")";
+        Map<String, String> parts = Map.of(
+                "id",
+                Keys.expression(source.columns()),
+                "columns",
+                columns,
+                "from",
+                source.from(),
+                "condition",
+                condition,
+                "limit",
+                Integer.toString(limit));
         return new Bound(sql.fill("list-ids", parts), after == null ? List.of() : arguments(List.of(after)));
     }
 
     private Bound perId(List<String> ids) {
         String load = filtered(each(" and ", i -> column(i) + " = fanout_ids.fanout_" + i));
-        Map<String, String> parts = Map.of("arrays", each(", ", this::array), "names", each(", ", i -> "fanout_" + i), "load", load);
+        Map<String, String> parts =
+                Map.of("arrays", each(", ", this::array), "names", each(", ", i -> "fanout_" + i), "load", load);
         return new Bound(sql.fill("load-by-id", parts), arguments(ids));
     }
 
@@ -83,23 +96,35 @@ final class LoadStatements {
         String condition = each(" and ", i -> column(i) + " = any (" + array(i) + ")");
         List<Object> arguments = arguments(ids);
         if (source.id().size() > 1) {
-            condition += " and (" + each(", ", this::column) + ") in (select * from unnest(" + each(", ", this::array) + "))";
+            condition += " and (" + each(", ", this::column) + ") in (select * from unnest(" + each(", ", this::array)
+                    + "))";
             arguments.addAll(arguments(ids));
         }
         return new Bound(filtered(condition), arguments);
     }
 
     private String filtered(String condition) {
-        return sql.fill("load-by-filter", Map.of(
-                "id", Keys.expression(source.columns()),
-                "tenant", source.hasTenant() ? "d.tenant" : "'" + EntityRef.DEFAULT_TENANT + "'",
-                "document", source.hasDocument() ? "d.document" : "null",
-                "from", source.from(),
-                "condition", condition));
+        return sql.fill(
+                "load-by-filter",
+                Map.of(
+                        "id",
+                        Keys.expression(source.columns()),
+                        "tenant",
+                        source.hasTenant() ? "d.tenant" : "'" + EntityRef.DEFAULT_TENANT + "'",
+                        "document",
+                        source.hasDocument() ? "d.document" : "null",
+                        "from",
+                        source.from(),
+                        "condition",
+                        condition));
     }
 
     private double cost(Bound query) throws SQLException {
-        Matcher cost = COST.matcher(Sql.texts(tx, "explain (format json) " + query.text(), query.arguments().toArray()).get(0));
+        Matcher cost = COST.matcher(Sql.texts(
+                        tx,
+                        "explain (format json) " + query.text(),
+                        query.arguments().toArray())
+                .get(0));
         return cost.find() ? Double.parseDouble(cost.group(1)) : Double.NaN;
     }
 

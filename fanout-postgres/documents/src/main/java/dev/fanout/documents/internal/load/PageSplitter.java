@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.load;
 
-import java.util.List;
-import java.util.ArrayList;
-import java.util.LinkedHashSet;
-import java.util.Collection;
-import java.time.Duration;
+import dev.fanout.documents.internal.definition.Definition;
+import dev.fanout.documents.internal.sql.Failures;
+import dev.fanout.documents.internal.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
-import dev.fanout.documents.internal.sql.Sql;
-import dev.fanout.documents.internal.sql.Failures;
-import dev.fanout.documents.internal.definition.Definition;
+
 /**
  * Runs loads under a savepoint and a time limit. If one fails, it continues with smaller batches until the failing documents
  * are alone. Used for one transaction.
@@ -63,6 +64,7 @@ final class PageSplitter {
                 }
             }
         }
+        history.sort(ordinary);
         int done = 0;
         boolean loaded = false;
         for (boolean first = true; done < ordinary.size(); first = false) {
@@ -80,7 +82,8 @@ final class PageSplitter {
                 left.add(ordinary.get(done++));
             }
         }
-        // A probe can take long, so it waits until nothing else loads. If all documents are slow, it raises their limit.
+        // A probe can take long, so it waits until nothing else loads. If all documents are slow, it raises their
+        // limit.
         if (!loaded && left.size() > (ordinary.isEmpty() ? 0 : 2)) {
             history.requestProbe(left.get(0));
         }
@@ -102,8 +105,11 @@ final class PageSplitter {
             if (general && (definition.loader != null || !Failures.mayDependOnValue(failure))) {
                 throw failure;
             }
-            // Comes first, because a Java loader that hung may have lost the connection.
+            // The connection may be lost: a Java loader has hung, or HikariCP has closed it after SQLSTATE 0A000.
             history.failed(ids, timedOut);
+            if (general && ids.size() == 1 && tx.isClosed()) {
+                history.probed(ids.get(0), 0, Failures.describeDocument(failure));
+            }
             undo(failure);
             if (general) {
                 // Throws if the statement also fails without any row.
@@ -131,7 +137,8 @@ final class PageSplitter {
             work.load(List.of(id));
             history.probed(id, System.nanoTime() - start, null);
         } catch (Exception failure) {
-            history.probed(id, System.nanoTime() - start, timedOut(failure, start) ? Failures.describeTimeout(failure) : null);
+            history.probed(
+                    id, System.nanoTime() - start, timedOut(failure, start) ? Failures.describeTimeout(failure) : null);
             undo(failure);
         }
     }
@@ -147,7 +154,7 @@ final class PageSplitter {
     }
 
     private void undo(Exception failure) throws Exception {
-        if (failure instanceof InterruptedException) {
+        if (failure instanceof InterruptedException || tx.isClosed()) {
             throw failure;
         }
         Sql.run(tx, sql.get("undo-load"));

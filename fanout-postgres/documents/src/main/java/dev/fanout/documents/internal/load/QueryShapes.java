@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.load;
 
+import dev.fanout.documents.internal.analysis.DocumentQuery;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.time.Duration;
 import java.util.concurrent.ConcurrentHashMap;
-import dev.fanout.documents.internal.analysis.DocumentQuery;
+
 /** Caches whether a query is cheaper once per id or once per batch, for each power of eight of the batch size. */
 final class QueryShapes {
 
@@ -18,7 +19,8 @@ final class QueryShapes {
 
     Optional<Boolean> isPerId(DocumentQuery source, int ids) {
         return Optional.ofNullable(choices.get(magnitude(ids)))
-                .filter(choice -> choice.source().equals(source) && System.nanoTime() - choice.madeAt() < VALIDITY.toNanos())
+                .filter(choice ->
+                        choice.source().equals(source) && System.nanoTime() - choice.madeAt() < VALIDITY.toNanos())
                 .map(Choice::perId);
     }
 

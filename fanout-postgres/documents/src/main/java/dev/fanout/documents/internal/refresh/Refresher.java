@@ -9,6 +9,8 @@ import dev.fanout.documents.internal.analysis.Dependency;
 import dev.fanout.documents.internal.definition.Definition;
 import dev.fanout.documents.internal.load.DeletionGuard;
 import dev.fanout.documents.internal.load.DocumentPublisher;
+import dev.fanout.documents.internal.load.DocumentReader;
+import dev.fanout.documents.internal.load.LoadHistory;
 import dev.fanout.documents.internal.monitor.DefinitionMonitor;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.runtime.RefreshQueue;
@@ -42,11 +44,13 @@ public final class Refresher implements Projection {
     private final Sql sql;
     private final DefinitionMonitor monitor;
     private final RefreshThrottle throttle;
+    private final LoadHistory history;
     private volatile String storedFingerprint = "";
 
     public Refresher(OpenDefinition context, DefinitionMonitor monitor) {
         this.monitor = monitor;
         this.context = context;
+        this.history = new LoadHistory(context);
         this.sql = context.sql();
         this.throttle = new RefreshThrottle(context);
     }
@@ -107,6 +111,12 @@ public final class Refresher implements Projection {
     /** Returns the number of documents loaded. */
     private int step(Connection tx, AnalyzedDefinition plan) throws Exception {
         RefreshQueue jobs = new RefreshQueue(context, tx);
+        Optional<String> suspect = history.takeProbeRequest();
+        if (suspect.isPresent()) {
+            new DocumentReader(context, plan, history, tx).probe(suspect.get());
+            jobs.wake();
+            return 0;
+        }
         Optional<Job> next = jobs.next();
         if (next.isEmpty()) {
             return 0;
@@ -176,24 +186,29 @@ public final class Refresher implements Projection {
             return 0;
         }
         Page page = pages.get(0);
-        publish(tx, plan, job, page);
-        Sql.run(tx, sql.get("advance-job"), page.deleting() ? 0 : page.ids().size(), job.no());
-        return page.ids().size();
+        List<String> unfinished = publish(tx, plan, job, page);
+        int done = page.ids().size() - unfinished.size();
+        Sql.run(tx, sql.get("advance-job"), page.deleting() ? 0 : done, job.no());
+        if (!unfinished.isEmpty()) {
+            Sql.run(tx, sql.get("return-page"), job.no(), page.deleting(), page.no(), unfinished, done == 0);
+        }
+        return done;
     }
 
-    private void publish(Connection tx, AnalyzedDefinition plan, Job job, Page page) throws Exception {
-        DeletionGuard guard = new DeletionGuard(context, plan, tx);
+    /** Returns the unfinished ids. */
+    private List<String> publish(Connection tx, AnalyzedDefinition plan, Job job, Page page) throws Exception {
+        DeletionGuard guard = new DeletionGuard(context, plan, tx, history);
         if (job.confirmed() && !page.deleting()) {
-            guard.publish(page.ids(), job.force());
-            return;
+            return guard.publish(page.ids(), job.force());
         }
-        DocumentPublisher publisher = new DocumentPublisher(context, plan, tx, job.force(), page.deleting());
+        DocumentPublisher publisher = new DocumentPublisher(context, plan, tx, history, job.force(), page.deleting());
         publisher.publish(page.ids());
         // Partial refreshes could otherwise delete the held documents in portions below the limit.
         List<String> deferred = job.isComplete() ? publisher.deferred() : guard.admit(publisher.deferred());
         if (!deferred.isEmpty()) {
             Sql.run(tx, sql.get("defer-deletions"), job.no(), page.no(), deferred);
         }
+        return publisher.unfinished();
     }
 
     private void finishOrHold(Connection tx, AnalyzedDefinition plan, Job job) throws SQLException {

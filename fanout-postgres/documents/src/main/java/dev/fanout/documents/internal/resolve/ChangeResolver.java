@@ -7,6 +7,7 @@ import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
 import dev.fanout.documents.internal.analysis.Dependency;
 import dev.fanout.documents.internal.capture.TriggerScript;
 import dev.fanout.documents.internal.load.DeletionGuard;
+import dev.fanout.documents.internal.load.LoadHistory;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.runtime.RefreshQueue;
 import dev.fanout.documents.internal.sql.Failures;
@@ -48,12 +49,14 @@ public final class ChangeResolver {
     public record Change(String dependency, Collection<String> keys) {}
 
     private final OpenDefinition context;
+    private final LoadHistory history;
 
     /** The time spent on the change table since a batch last emptied it. */
     private final AtomicLong backlogNanos = new AtomicLong();
 
     public ChangeResolver(OpenDefinition context) {
         this.context = context;
+        this.history = new LoadHistory(context);
     }
 
     String definition() {
@@ -184,7 +187,11 @@ public final class ChangeResolver {
             jobs.missed();
         }
         context.lock(tx, plan);
-        new DeletionGuard(context, plan, tx).publishChanges(ids);
+        history.expireSuspects();
+        List<String> unfinished = new DeletionGuard(context, plan, tx, history).publishChanges(ids);
+        if (!unfinished.isEmpty()) {
+            jobs.change(Dependency.DIRECT, unfinished);
+        }
         return true;
     }
 
