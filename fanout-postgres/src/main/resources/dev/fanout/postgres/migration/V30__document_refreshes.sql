@@ -178,3 +178,17 @@ $$;
 -- The functions run with the caller's table privileges.
 grant execute on function ${schema}.document_matching_ids, ${schema}.document_reads_more_than, ${schema}.document_evaluate_condition,
     ${schema}.document_held_ids to public;
+
+-- Returns whether a timer is due, and the microseconds until the next one that is not, or null. The function carries the planner
+-- settings, which would otherwise cost an idle node a second statement at every poll.
+create function ${schema}.poll_timers(out due boolean, out micros bigint)
+language plpgsql stable set enable_seqscan = off set enable_bitmapscan = off set jit = off as $$
+begin
+    due := (select t.fire_at from ${schema}.timer t where t.fire_at <= pg_catalog.statement_timestamp() order by t.fire_at limit 1)
+           is not null;
+    micros := (select pg_catalog.ceil(extract(epoch from t.fire_at - pg_catalog.statement_timestamp()) * 1000000)::bigint
+               from ${schema}.timer t where t.fire_at > pg_catalog.statement_timestamp() order by t.fire_at limit 1);
+end
+$$;
+
+grant execute on function ${schema}.poll_timers to public;

@@ -112,10 +112,9 @@ public final class PostgresTimers implements Timers<Connection> {
     @Override
     public Poll poll() {
         return storeContext.connectionRunner().autocommit("looking for due timers", connection -> {
-            String sql = storeContext.statements().chain("jdbc/plan-by-index", "append/poll-timers");
+            String sql = storeContext.statements().get("append/poll-timers");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 return MultiResults.of(statement)
-                        .skip(1)
                         .all(row -> new Poll(
                                 row.getBoolean(1),
                                 Optional.ofNullable(row.getObject(2, Long.class))
