@@ -43,6 +43,27 @@ class PublishingTest {
         assertThat(events(database, FanoutInterceptor.mdc())).isEqualTo(byEngine);
     }
 
+    @Test
+    void a_batch_of_recreated_documents_continues_their_versions(TestDatabase database) {
+        Node.reset(database);
+        database.execute("create table item as select i as id, to_jsonb(i) as document from generate_series(1, 20) i");
+        Documents items = Documents.of("item")
+                .query("select * from item")
+                .table("item", "id")
+                .installTriggers();
+        try (HikariDataSource pool = database.pool(6);
+                Node node = new Node(pool, items).settled()) {
+            database.execute("delete from item");
+            node.applied();
+            database.execute("insert into item select i, to_jsonb(-i) from generate_series(0, 20) i");
+            node.applied();
+
+            assertThat(Node.stored(database)).isEqualTo(Node.rows(database, "table item"));
+            assertThat(database.number("select count(*) from fanout.entity where type = 'item' and version = 3"))
+                    .isEqualTo(20);
+        }
+    }
+
     private static List<String> events(TestDatabase database, FanoutInterceptor interceptor) {
         Node.reset(database);
         database.execute("""

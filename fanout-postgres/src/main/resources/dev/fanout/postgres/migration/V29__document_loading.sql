@@ -25,6 +25,8 @@ declare
     v_ids      text[];
     v_tenants  text[];
     v_rows     integer[];
+    v_entities bigint[];
+    v_versions bigint[];
     v_seqs     bigint[];
     v_placed   integer[];
     v_removed  text[];
@@ -103,19 +105,37 @@ begin
         return;
     end if;
 
-    -- An INSERT returns its rows in the order in which it receives them, so a row's number is the index of its event.
-    with changed as (
-        insert into ${schema}.entity as e (version, tenant, type, id, deleted, state)
-        select 1, v_tenants[i], p_definition, v_ids[i], v_rows[i] is null, pg_catalog.to_jsonb(p_digests[v_rows[i]])
-          from pg_catalog.generate_series(1, pg_catalog.cardinality(v_ids)) i
-        on conflict (tenant, type, id) do update set version = e.version + 1, deleted = excluded.deleted, state = excluded.state
-        returning e.no, e.version, e.deleted
-    ), written as (
+    -- An INSERT returns its rows in the order in which it receives them, so the arrays stay aligned.
+    -- A batch of new documents usually has no entities yet, and a plain INSERT is cheaper than the upsert.
+    if pg_catalog.cardinality(v_ids) >= 16 and pg_catalog.cardinality(v_placed) >= pg_catalog.cardinality(v_ids) and v_removed is null then
+        begin
+            with created as (
+                insert into ${schema}.entity (version, tenant, type, id, deleted, state)
+                select 1, v_tenants[i], p_definition, v_ids[i], false, pg_catalog.to_jsonb(p_digests[v_rows[i]])
+                  from pg_catalog.generate_series(1, pg_catalog.cardinality(v_ids)) i
+                returning no, version
+            )
+            select array_agg(c.no), array_agg(c.version) into v_entities, v_versions from created c;
+        exception when unique_violation then
+            v_entities := null;
+        end;
+    end if;
+    if v_entities is null then
+        with changed as (
+            insert into ${schema}.entity as e (version, tenant, type, id, deleted, state)
+            select 1, v_tenants[i], p_definition, v_ids[i], v_rows[i] is null, pg_catalog.to_jsonb(p_digests[v_rows[i]])
+              from pg_catalog.generate_series(1, pg_catalog.cardinality(v_ids)) i
+            on conflict (tenant, type, id) do update set version = e.version + 1, deleted = excluded.deleted, state = excluded.state
+            returning e.no, e.version
+        )
+        select array_agg(c.no), array_agg(c.version) into v_entities, v_versions from changed c;
+    end if;
+    with written as (
         insert into ${schema}.event (entity_no, version, id, size, type, deleted, streams, payload)
-        select c.no, c.version, pg_catalog.gen_random_uuid(), coalesce(p_sizes[c.n], 4),
-               p_definition || case when c.deleted then '.deleted' else '.saved' end, c.deleted, p_streams,
-               coalesce(p_documents[c.n], 'null')
-          from (select *, v_rows[row_number() over (rows current row)] as n from changed) c
+        select v_entities[i], v_versions[i], pg_catalog.gen_random_uuid(), coalesce(p_sizes[v_rows[i]], 4),
+               p_definition || case when v_rows[i] is null then '.deleted' else '.saved' end, v_rows[i] is null, p_streams,
+               coalesce(p_documents[v_rows[i]], 'null')
+          from pg_catalog.generate_series(1, pg_catalog.cardinality(v_ids)) i
         returning seq
     )
     select array_agg(w.seq) into v_seqs from written w;

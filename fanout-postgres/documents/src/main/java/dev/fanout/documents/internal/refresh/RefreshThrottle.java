@@ -16,6 +16,10 @@ import java.util.stream.Collectors;
 final class RefreshThrottle {
 
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
+
+    /** Reading the status costs several statements, so it is read less often while no child is behind. */
+    private static final Duration TRUSTED = Duration.ofMillis(250);
+
     private static final Duration TOLERATED_LAG = Duration.ofMillis(500);
 
     /** A child that is further behind is down or cannot keep up anyway, and must not hold up the others. */
@@ -58,7 +62,7 @@ final class RefreshThrottle {
         if (due - now > 0) {
             return Duration.ofNanos(due - now);
         }
-        if (now - checked < CHECK_INTERVAL.toNanos() || now - due > LONGEST_WAIT.toNanos()) {
+        if (now - checked < TRUSTED.toNanos() || now - due > LONGEST_WAIT.toNanos()) {
             return Duration.ZERO;
         }
         if (isChildBehind()) {
