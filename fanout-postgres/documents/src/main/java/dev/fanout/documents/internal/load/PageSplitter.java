@@ -101,17 +101,16 @@ final class PageSplitter {
             return null;
         } catch (Exception failure) {
             boolean timedOut = timedOut(failure, start);
-            boolean general = !timedOut && Failures.isGeneral(failure) && !Failures.isResourceLimit(failure);
-            if (general && (definition.loader != null || !Failures.mayDependOnValue(failure))) {
+            if (!timedOut && affectsAll(failure)) {
                 throw failure;
             }
             // The connection may be lost: a Java loader has hung, or HikariCP has closed it after SQLSTATE 0A000.
             history.failed(ids, timedOut);
-            if (general && ids.size() == 1 && tx.isClosed()) {
+            if (Failures.mayDependOnValue(failure) && ids.size() == 1 && tx.isClosed()) {
                 history.probed(ids.get(0), 0, Failures.describeDocument(failure));
             }
             undo(failure);
-            if (general) {
+            if (Failures.mayDependOnValue(failure)) {
                 // Throws if the statement also fails without any row.
                 LoadStatements.Bound empty = statements.load(List.of());
                 Sql.run(tx, empty.text(), empty.arguments().toArray());
@@ -129,7 +128,7 @@ final class PageSplitter {
         }
     }
 
-    /** Finds out whether a suspect loads in time. The load that follows reports any other failure. */
+    /** Finds out whether a suspect loads in time. */
     void probe(String id, Work work) throws Exception {
         begin(history.probeLimit(id));
         long start = System.nanoTime();
@@ -137,10 +136,20 @@ final class PageSplitter {
             work.load(List.of(id));
             history.probed(id, System.nanoTime() - start, null);
         } catch (Exception failure) {
-            history.probed(
-                    id, System.nanoTime() - start, timedOut(failure, start) ? Failures.describeTimeout(failure) : null);
+            boolean timedOut = timedOut(failure, start);
+            if (!timedOut && affectsAll(failure)) {
+                throw failure;
+            }
+            String cause = timedOut ? Failures.describeTimeout(failure) : Failures.describeDocument(failure);
+            history.probed(id, System.nanoTime() - start, cause);
             undo(failure);
         }
+    }
+
+    private boolean affectsAll(Exception failure) {
+        return Failures.isGeneral(failure)
+                && !Failures.isResourceLimit(failure)
+                && (definition.loader != null || !Failures.mayDependOnValue(failure));
     }
 
     /** The server cannot cancel a Java loader. The engine interrupts it after the handler timeout. */
