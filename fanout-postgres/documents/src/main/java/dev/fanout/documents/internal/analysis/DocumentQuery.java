@@ -5,6 +5,7 @@ import dev.fanout.documents.internal.sql.Column;
 import dev.fanout.documents.internal.sql.Keys;
 import dev.fanout.documents.internal.sql.Sql;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The rows of the documents.
@@ -13,19 +14,27 @@ import java.util.List;
  */
 public record DocumentQuery(String from, List<Column> id, boolean hasTenant, boolean hasDocument) {
 
+    /** These templates do not name fanout's schema. */
+    private static final Sql TEMPLATES = new Sql("");
+
     /** Returns a query of the ids whose rows meet a condition, in the order of their columns. */
     public String ids(String condition) {
-        String columns = String.join(", ", columns());
-        return "select " + Keys.expression(columns()) + " as id from (select distinct " + columns + " from " + from
-                + " d where (" + columns + ") is not null and (" + Sql.withoutParameters(condition)
-                + "\n) order by "
-                + columns + ") d";
+        return TEMPLATES.fill(
+                "select-ids",
+                Map.of(
+                        "id",
+                        Keys.expression(columns()),
+                        "columns",
+                        String.join(", ", columns()),
+                        "from",
+                        from,
+                        "condition",
+                        Sql.withoutParameters(condition)));
     }
 
     /** Returns a query of one id that occurs twice among the first rows. */
     public String duplicate() {
-        return "select id from (select " + Keys.expression(columns()) + " as id from " + from
-                + " d limit 10000) d where id is not null group by id having count(*) > 1 limit 1";
+        return TEMPLATES.fill("find-duplicate-id", Map.of("id", Keys.expression(columns()), "from", from));
     }
 
     /** Returns the id's columns, qualified with the alias {@code d}. */
