@@ -10,9 +10,10 @@ select (select c.stamp from (${catalog}) c),
            array(select f::text from ${schema}.document_problems f where f.definition = p.name order by 1),
            -- The catalog rows that trigger/check-access.sql compares.
            array(select m.xmin::text from pg_catalog.pg_auth_members m order by 1),
-           (select row(n.xmin, c.xmin, f.xmin) from pg_catalog.pg_class c, pg_catalog.pg_namespace n, pg_catalog.pg_proc f
+           (select array_agg(row(n.xmin, c.xmin, f.xmin)::text order by f.oid)
+              from pg_catalog.pg_class c, pg_catalog.pg_namespace n, pg_catalog.pg_proc f
              where c.oid = pg_catalog.to_regclass('${schema}.document_change') and n.oid = c.relnamespace
-               and f.oid = pg_catalog.to_regproc('${schema}.document_changed')),
+               and f.pronamespace = n.oid and f.proname in ('document_changed', 'document_wake_key', 'wake_keys', 'wake_key')),
            array(select n.id from ${schema}.node n order by 1)), 0),
        exists (select from ${schema}.document_missed m where m.definition = p.name)
            or exists (select from ${schema}.document_job j where j.definition = p.name and j.not_before <= clock_timestamp())
