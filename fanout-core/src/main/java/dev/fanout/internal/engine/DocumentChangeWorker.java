@@ -29,6 +29,7 @@ final class DocumentChangeWorker implements Worker {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(DocumentChangeWorker.class);
     private static final long SHORTEST_PAUSE = Duration.ofMillis(2).toNanos();
+    private static final long LONGEST_PAUSE = Duration.ofDays(1).toNanos();
 
     private final Worker cursor;
 
@@ -45,7 +46,7 @@ final class DocumentChangeWorker implements Worker {
 
     private long dueAt;
     private long busyUntil;
-    private long pause = SHORTEST_PAUSE;
+    private long pause = LONGEST_PAUSE;
     private int failures;
 
     DocumentChangeWorker(
@@ -71,9 +72,14 @@ final class DocumentChangeWorker implements Worker {
     /** Thread-safe. */
     void notified(String definition) {
         if (definition.equals(resolver.definition())) {
-            expected.set(true);
-            signal.run();
+            wake();
         }
+    }
+
+    /** Requests a batch. Thread-safe. */
+    void wake() {
+        expected.set(true);
+        signal.run();
     }
 
     @Override
@@ -128,7 +134,8 @@ final class DocumentChangeWorker implements Worker {
 
     private void schedule(long nanos) {
         pause = Math.min(
-                nanos, NextStep.after(context.settings().pollInterval()).nanos());
+                Math.min(nanos, LONGEST_PAUSE),
+                NextStep.after(context.settings().pollInterval()).nanos());
         dueAt = now() + pause;
     }
 

@@ -144,6 +144,7 @@ final class LocalCursors<T> {
 
     void connected() {
         listening = true;
+        resolvers.values().forEach(DocumentChangeWorker::wake);
         for (CursorWorker<T> worker : cursors.values()) {
             worker.invalidate();
             worker.setTrusted(true);

@@ -2,6 +2,7 @@
 package dev.fanout.documents;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.Settings;
 import dev.fanout.documents.internal.sql.Sql;
@@ -109,6 +110,18 @@ class ChangeTableTest {
             assertThat(writer.unwrap(PGConnection.class).getNotifications())
                     .extracting(PGNotification::getParameter)
                     .isEqualTo(twoPhase ? List.of() : List.of("d"));
+        }
+    }
+
+    @Test
+    void a_notification_wakes_the_resolver() {
+        assumeTrue("0".equals(database.text("show max_prepared_transactions")), "triggers notify");
+        Shop.create(database, 5);
+        Settings noPolls = Settings.defaults().pollInterval(Duration.ofHours(1));
+        try (Node node = new Node(database.pool(6), Shop.documents(), builder -> builder.settings(noPolls))) {
+            node.settled();
+            database.execute("update product set name = 'announced' where id = 1");
+            Node.eventually(() -> assertThat(Node.stored(database)).isEqualTo(Shop.expected(database)));
         }
     }
 

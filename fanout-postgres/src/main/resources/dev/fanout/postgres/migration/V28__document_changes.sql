@@ -111,7 +111,7 @@ $$;
 -- frontier keeps all others, and those that a full batch did not reach. MUST run in READ COMMITTED.
 create function ${schema}.document_take_changes(p_definition text, p_page integer)
 returns table (dependency text, keys text[], written_at timestamptz, more boolean)
-language plpgsql volatile
+language plpgsql volatile set lock_timeout = 0
 set enable_seqscan = off set enable_bitmapscan = off set jit = off set plan_cache_mode = force_generic_plan as $$
 declare
     v_snapshot pg_catalog.txid_snapshot;
@@ -127,7 +127,8 @@ declare
     v_mark     bigint;
     v_open     bigint[] := '{}';
 begin
-    -- The caller locks this row to publish. Locking it first keeps two callers from deadlocking over the changes.
+    -- The caller locks this row to publish. Locking it first keeps two callers from deadlocking over the changes. With a
+    -- lock timeout, the caller would lose its place and could starve behind the pages of a refresh.
     perform from ${schema}.document_definition d where d.name = p_definition for update;
     v_snapshot := pg_catalog.txid_current_snapshot();
     v_mark := pg_catalog.txid_snapshot_xmax(v_snapshot);
