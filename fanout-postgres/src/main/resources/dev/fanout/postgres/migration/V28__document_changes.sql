@@ -307,7 +307,8 @@ create trigger document_hand_over after delete on ${schema}.document_missed
     for each statement execute function ${schema}.document_hand_over();
 
 grant execute on function ${schema}.document_wake_key, ${schema}.document_change_ranges, ${schema}.document_unresolved,
-    ${schema}.document_take_changes, ${schema}.document_collapse_changes, ${schema}.document_direct_dependencies to public;
+    ${schema}.document_take_changes, ${schema}.document_collapse_changes, ${schema}.document_direct_dependencies,
+    ${schema}.document_hand_over to public;
 
 -- The view of V9, with unresolved: the changes that wait for a resolver of documents, counted up to 10,000. They belong to its last
 -- partition, and count towards the age.

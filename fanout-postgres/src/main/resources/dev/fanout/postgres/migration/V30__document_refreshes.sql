@@ -27,6 +27,8 @@ begin
 end
 $$;
 
+grant execute on function ${schema}.document_record_author to public;
+
 create trigger record_author before insert or update of definition, condition, condition_author on ${schema}.document_job
     for each row when (new.condition is not null) execute function ${schema}.document_record_author();
 create trigger record_author before insert or update of name, id_query, id_query_path, id_query_author on ${schema}.document_definition
