@@ -46,7 +46,7 @@ public record TriggerScript(
 
     /** Returns text that identifies the function. It survives a tool that changes line endings. */
     String marker() {
-        return "version " + Keys.hash(settings() + body(), 8);
+        return "version " + Keys.hash(settings() + outputSettings() + body(), 8);
     }
 
     public int count() {
@@ -82,7 +82,7 @@ public record TriggerScript(
                         "function",
                         signature(),
                         "settings",
-                        settings(),
+                        settings() + outputSettings(),
                         "quote",
                         "$" + function() + "$",
                         "header",
@@ -112,6 +112,17 @@ public record TriggerScript(
     String settings() {
         return "set search_path = pg_catalog, pg_temp set jit = off"
                 + (printsTime() ? " set timezone = 'UTC' set datestyle = 'ISO'" : "");
+    }
+
+    /** Keeps a writer's settings from making a key ambiguous, or from rounding a change away. Each costs time per call. */
+    private String outputSettings() {
+        if (keys.values().stream().flatMap(List::stream).anyMatch(Column::textDependsOnSession)) {
+            return " set extra_float_digits = 1 set intervalstyle = 'postgres' set bytea_output = 'hex'"
+                    + (printsTime() ? "" : " set timezone = 'UTC' set datestyle = 'ISO'");
+        }
+        return columns.find(compared(columns, List.of())).stream().anyMatch(Column::textDependsOnSession)
+                ? " set extra_float_digits = 1"
+                : "";
     }
 
     /** Returns the SQL for the key and the compared values of each row that the templates name. */

@@ -3,6 +3,7 @@ package dev.fanout.documents.internal.load;
 
 import dev.fanout.EntityRef;
 import dev.fanout.documents.internal.analysis.DocumentQuery;
+import dev.fanout.documents.internal.sql.Column;
 import dev.fanout.documents.internal.sql.Keys;
 import dev.fanout.documents.internal.sql.Sql;
 import java.sql.Connection;
@@ -16,6 +17,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,6 +62,23 @@ final class LoadStatements {
             shapes.put(source, ids.size(), perId);
         }
         return perId ? perId(ids) : perBatch(ids);
+    }
+
+    /** Adds each id as this session prints it. Under a trigger's spelling alone, a deleted row would keep its document. */
+    List<String> withLocalSpellings(List<String> ids) throws SQLException {
+        if (source.id().stream().noneMatch(Column::textDependsOnSession)) {
+            return ids;
+        }
+        Map<String, String> parts = Map.of(
+                "id",
+                Keys.expression(source.columns()),
+                "arrays",
+                each(", ", this::array),
+                "names",
+                each(", ", i -> Sql.quote(source.id().get(i).name())));
+        List<String> printed =
+                Sql.texts(tx, sql.fill("print-ids", parts), arguments(ids).toArray());
+        return Stream.concat(ids.stream(), printed.stream()).distinct().toList();
     }
 
     Bound cast(List<String> ids) {
