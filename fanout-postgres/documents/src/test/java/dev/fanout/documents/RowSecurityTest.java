@@ -147,26 +147,31 @@ class RowSecurityTest {
         }
     }
 
-@Tag("long")
-@Test
-void an_allowed_policy_that_changes_causes_a_guarded_refresh() {
-execute(POLICY + "alter policy tenant on item using (id <= 15)");
-try (Node node = start(ITEMS.allowRowSecurity()).settled()) {
-execute("alter policy tenant on item using (id <= 1); update item set name = 'new'");
-Node.eventually(() -> assertThat(node.documents.state().heldDeletions()).isEqualTo(14));
-assertThat(Node.stored(database)).hasSize(15);
-}}
+    @Tag("long")
+    @Test
+    void an_allowed_policy_that_changes_causes_a_guarded_refresh() {
+        execute(POLICY + "alter policy tenant on item using (id <= 15)");
+        try (Node node = start(ITEMS.allowRowSecurity()).settled()) {
+            execute("alter policy tenant on item using (id <= 1); update item set name = 'new'");
+            Node.eventually(
+                    () -> assertThat(node.documents.state().heldDeletions()).isEqualTo(14));
+            assertThat(Node.stored(database)).hasSize(15);
+        }
+    }
 
-@Tag("long")
-@Test
-void a_policy_inside_a_function_shows_in_the_status() {
-try (Node node = start(source("computed").table("item", "id").unwatched("plain", "name_of")).settled()) {
-execute(POLICY + "update item set name = 'new'");
-Node.eventually(() -> assertThat(node.fanout.status().problems().toString()).contains("table \"item\"", "allowRowSecurity()"));
-assertThat(Node.stored(database)).hasSize(20);
-execute("alter role $app bypassrls");
-awaitRecovery(node);
-}}
+    @Tag("long")
+    @Test
+    void a_policy_inside_a_function_shows_in_the_status() {
+        try (Node node = start(source("computed").table("item", "id").unwatched("plain", "name_of"))
+                .settled()) {
+            execute(POLICY + "update item set name = 'new'");
+            Node.eventually(() -> assertThat(node.fanout.status().problems().toString())
+                    .contains("table \"item\"", "allowRowSecurity()"));
+            assertThat(Node.stored(database)).hasSize(20);
+            execute("alter role $app bypassrls");
+            awaitRecovery(node);
+        }
+    }
 
     private void awaitProblem(Node node) {
         Node.eventually(() -> assertThat(database.column("select cause from fanout.document_problems"))

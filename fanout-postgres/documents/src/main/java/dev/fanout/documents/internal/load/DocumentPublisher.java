@@ -84,12 +84,14 @@ public final class DocumentPublisher {
         appended.clear();
         unfinished.addAll(splitter.run(ids, new PageSplitter.Work() {
             @Override
-            public void load(List<String> batch) throws Exception {
+            public void load(List<String> requested) throws Exception {
+                List<String> batch = statements.withLocalSpellings(requested);
                 if (context.definition().loader == null) {
                     publishQuery(batch);
                 } else {
                     publishLoaded(batch, reader.readBatch(batch));
                 }
+                context.access().loadSucceeded();
             }
 
             @Override

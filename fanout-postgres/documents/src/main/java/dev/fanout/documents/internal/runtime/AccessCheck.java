@@ -8,6 +8,7 @@ import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.postgres.SqlFailedException;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,12 +17,18 @@ import org.jspecify.annotations.Nullable;
 /** Reports a policy or a missing privilege that stops this node from loading. {@link Transactions} prevents the damage. */
 public final class AccessCheck {
 
+    /** A denial that no retry has repeated for this long is over, or the work has moved to another node. */
+    private static final Duration DENIAL_LIFETIME = Duration.ofMinutes(1);
+
+    private record Denial(String cause, String stamp, long at) {}
+
     private final OpenDefinition context;
     private final Transactions transactions;
 
     /** The catalog stamp at which the check last passed. */
     private volatile @Nullable String passedAt;
 
+    private volatile @Nullable Denial lastDenial;
     private volatile boolean enabled;
     private volatile boolean denied;
 
@@ -62,6 +69,18 @@ public final class AccessCheck {
                 : check(plan).map(cause -> "documents " + context.name() + ": " + cause);
     }
 
+    /** Remembers a denial inside a function or loader, which a query without rows does not meet. */
+    void loadFailed(Exception failure, @Nullable AnalyzedDefinition plan) {
+        if (plan != null && Failures.isDenied(failure)) {
+            lastDenial = new Denial(Failures.describe(failure), plan.snapshot().stamp(), System.nanoTime());
+            passedAt = null;
+        }
+    }
+
+    public void loadSucceeded() {
+        lastDenial = null;
+    }
+
     void recheckIfDenied(Exception failure) {
         if (Failures.isDenied(failure)) {
             passedAt = null;
@@ -81,6 +100,13 @@ public final class AccessCheck {
             }
             denied = true;
             return Optional.of(Failures.describe(e));
+        }
+        Denial denial = lastDenial;
+        if (denial != null
+                && denial.stamp().equals(plan.snapshot().stamp())
+                && System.nanoTime() - denial.at() < DENIAL_LIFETIME.toNanos()) {
+            denied = true;
+            return Optional.of(denial.cause());
         }
         denied = false;
         passedAt = plan.snapshot().stamp();

@@ -160,6 +160,7 @@ public final class OpenDefinition {
 
     /** Wraps a child's failure so that the engine retries. A change must never be parked, since it affects many documents. */
     public OutageException outage(RuntimeException failure) {
+        access.loadFailed(failure, plan);
         String message = "documents " + name() + ": " + Failures.describe(failure);
         if (Failures.isGeneral(failure)) {
             return new OutageException(message, failure);
