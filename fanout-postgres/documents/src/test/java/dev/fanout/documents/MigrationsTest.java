@@ -78,6 +78,13 @@ class MigrationsTest {
             1 | alter table item rename a to c | alter table item rename c to a
             1 | alter table item rename to article | alter table article rename to item
             1 | alter table brand set schema archive | alter table archive.brand set schema public
+            1 | alter table brand add country text default 'no'
+            1 | alter table brand rename country to origin
+            1 | alter table brand drop origin
+            1 | drop table brand; create table brand as select 1 as id, 'recreated' as name
+            1 | create table b as select 1 as id, 'swapped' as name; alter table brand rename to former; alter table b rename to brand
+            0 | create table subrate () inherits (rate) | drop table subrate
+            1 | alter table sale alter amount type numeric using amount + 0.5
             1 | alter table sale alter amount type int using amount + 1
             1 | alter table sale detach partition sale_1
             1 | alter table sale attach partition sale_1 for values in (1)

@@ -33,7 +33,9 @@ class ProblemsTest {
 
     @Test
     void faulty_triggers_and_a_dropped_index_are_reported_and_missed_changes_are_repaired() {
-        try (Node node = new Node(database.pool(6), Shop.documents()).settled()) {
+        database.execute(Shop.documents().triggerSql(database.dataSource()));
+        Documents withoutInstallation = Shop.watch(Documents.of("product").view("product_search"));
+        try (Node node = new Node(database.pool(6), withoutInstallation).settled()) {
             String function = database.text(
                     "select tgfoid::regproc::text from pg_trigger where tgname like 'fanout_product_maker%' limit 1");
             database.execute("alter table brand disable trigger user; drop function " + function

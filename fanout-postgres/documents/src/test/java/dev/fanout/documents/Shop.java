@@ -53,6 +53,10 @@ final class Shop {
     }
 
     static Documents tables(Documents documents) {
+        return watch(documents).installTriggers();
+    }
+
+    static Documents watch(Documents documents) {
         return documents
                 .table("product", "id")
                 .table("product_tag", "product_id")
@@ -62,8 +66,7 @@ final class Shop {
                 .table(
                         "maker",
                         "id",
-                        "select p.id from product p join brand b on b.id = p.brand_id where b.maker_id = any(?)")
-                .installTriggers();
+                        "select p.id from product p join brand b on b.id = p.brand_id where b.maker_id = any(?)");
     }
 
     static Map<String, String> expected(TestDatabase database) {

@@ -16,6 +16,8 @@ import dev.fanout.documents.internal.capture.TriggerScript;
 import dev.fanout.documents.internal.definition.Definition;
 import dev.fanout.documents.internal.resolve.ChangeResolver;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
+import dev.fanout.documents.internal.runtime.RefreshQueue;
+import dev.fanout.documents.internal.runtime.TriggerWidening;
 import dev.fanout.documents.internal.sql.Sql;
 import java.sql.Connection;
 import java.time.Duration;
@@ -160,6 +162,10 @@ public final class ChangeWaiter {
         if (context.replan().isPresent()) {
             return true;
         }
+        return hasFaultyTrigger() && (!new TriggerWidening(context, context.plan()).run() || hasFaultyTrigger());
+    }
+
+    private boolean hasFaultyTrigger() {
         List<TriggerScript> all = context.plan().triggers();
         return context.call(tx -> {
             for (TriggerScript triggers : all) {
@@ -210,7 +216,9 @@ public final class ChangeWaiter {
                         context.sql().get("read-unfinished"),
                         row -> new Unfinished(row.getLong(1), row.getLong(2), row.getLong(3)),
                         context.name(),
-                        backfill))
+                        backfill,
+                        RefreshQueue.SETTLED.toSeconds(),
+                        context.declaration()))
                 .get(0);
     }
 

@@ -8,6 +8,7 @@ import dev.fanout.documents.internal.capture.InstalledTrigger;
 import dev.fanout.documents.internal.capture.TriggerScript;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.runtime.RefreshQueue;
+import dev.fanout.documents.internal.runtime.TriggerWidening;
 import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
 import java.sql.Connection;
@@ -100,6 +101,7 @@ public final class DefinitionMonitor {
         }
         checked = null;
         Optional<Probe> after;
+        boolean widened;
         do {
             Optional<String> fault = context.replan();
             AnalyzedDefinition plan = context.plan();
@@ -107,9 +109,10 @@ public final class DefinitionMonitor {
                 problems = context.call(tx -> reportFault(tx, plan, fault.get()));
                 return;
             }
+            widened = new TriggerWidening(context, plan).run();
             after = context.call(tx -> reconcile(tx, plan));
         } while (after.isEmpty());
-        checked = after.filter(before::equals).orElse(null);
+        checked = widened && after.get().equals(before) ? before : null;
     }
 
     private Probe probe() {

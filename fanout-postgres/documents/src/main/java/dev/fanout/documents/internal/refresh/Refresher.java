@@ -146,6 +146,9 @@ public final class Refresher implements Projection {
             arguments.addAll(List.of(Math.min(definition.pageSize, definition.refreshRate), job.no(), job.no()));
             Sql.run(tx, sql.get("start-job").replace("${ids}", ids), arguments.toArray());
         } catch (SQLException e) {
+            if ("55P03".equals(e.getSQLState())) {
+                throw e;
+            }
             tx.rollback(before);
             Sql.run(tx, sql.get("fail-job"), Failures.describe(e), job.no());
         }

@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Turns a batch of changes into ids, with one query per dependency, and publishes those documents. A change that affects
@@ -53,6 +54,8 @@ public final class ChangeResolver {
 
     /** The time spent on the change table since a batch last emptied it. */
     private final AtomicLong backlogNanos = new AtomicLong();
+
+    private volatile @Nullable DependencyNames names;
 
     public ChangeResolver(OpenDefinition context) {
         this.context = context;
@@ -152,17 +155,24 @@ public final class ChangeResolver {
         return changes.size();
     }
 
-    /**
-     * Ignores a change of an unknown dependency. Its trigger belongs to another version of the definition, and a refresh
-     * follows when that version takes the lock or the trigger is replaced.
-     */
+    private DependencyNames names(AnalyzedDefinition plan) {
+        DependencyNames known = names;
+        if (known == null || !known.isFor(plan)) {
+            known = new DependencyNames(context.sql(), plan);
+            names = known;
+        }
+        return known;
+    }
+
     private boolean resolve(Connection tx, AnalyzedDefinition plan, List<Change> changes, int deferAbove)
             throws Exception {
         Map<Dependency, Set<String>> now = new HashMap<>();
         Map<Dependency, Set<String>> later = new HashMap<>();
         for (Change change : changes) {
-            Dependency dependency = plan.dependencies().get(change.dependency());
-            if (dependency != null && !change.keys().isEmpty()) {
+            if (change.keys().isEmpty()) {
+                continue;
+            }
+            for (Dependency dependency : names(plan).find(tx, change.dependency())) {
                 (change.keys().size() > deferAbove ? later : now)
                         .computeIfAbsent(dependency, unused -> new LinkedHashSet<>())
                         .addAll(change.keys());

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class RefreshQueue {
 
     /**
-     * How long one version of a definition must have been alone before a complete refresh starts. Both children take the
+     * How long one version of a definition must have been alone before its refresh starts. Both children take the
      * lock about every five seconds, so a refresh waits while they run on nodes with different versions.
      */
     public static final Duration SETTLED = Duration.ofSeconds(12);

@@ -36,6 +36,7 @@ final class StartupChecks {
         });
         context.access().requireIfNew(plan);
         if (definition.installTriggers) {
+            new TriggerWidening(context, plan).run();
             plan.triggers().forEach(new TriggerInstaller(context)::install);
         }
     }

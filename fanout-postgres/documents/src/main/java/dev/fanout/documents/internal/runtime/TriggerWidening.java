@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.runtime;
+
+import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
+import dev.fanout.documents.internal.analysis.CatalogReader;
+import dev.fanout.documents.internal.capture.InstalledTrigger;
+import dev.fanout.documents.internal.capture.TriggerScript;
+import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.postgres.SqlFailedException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Widens triggers while nodes run: after a migration, and for a new version during a deploy. A wider trigger still serves
+ * the other versions, so nodes cannot undo each other's work. Leaves alone what an operator has dropped or disabled.
+ */
+public final class TriggerWidening {
+
+    private final OpenDefinition context;
+    private final AnalyzedDefinition plan;
+    private final Sql sql;
+
+    public TriggerWidening(OpenDefinition context, AnalyzedDefinition plan) {
+        this.context = context;
+        this.plan = plan;
+        this.sql = context.sql();
+    }
+
+    /** Returns false if a table was busy or the role lacks a privilege. The status then keeps showing the trigger's fault. */
+    public boolean run() {
+        if (!context.definition().installTriggers) {
+            return true;
+        }
+        boolean done = true;
+        for (TriggerScript table : context.call(this::outdated)) {
+            try {
+                context.callOnce(tx -> widen(tx, table));
+            } catch (SqlFailedException busyOrDenied) {
+                done = false;
+            }
+        }
+        return done;
+    }
+
+    private List<TriggerScript> outdated(Connection tx) throws SQLException {
+        List<TriggerScript> outdated = new ArrayList<>();
+        for (TriggerScript table : plan.triggers()) {
+            if (isOutdated(tx, table)) {
+                outdated.add(table);
+            }
+        }
+        return outdated;
+    }
+
+    private boolean isOutdated(Connection tx, TriggerScript table) throws SQLException {
+        Optional<String> fault = new CatalogReader(sql, tx).fault(table);
+        return fault.isPresent()
+                && test(tx, "can-widen-trigger", fault.get(), table.schema(), table.table(), table.function());
+    }
+
+    private boolean widen(Connection tx, TriggerScript needed) throws SQLException {
+        Sql.run(tx, sql.get("trigger/lock"), needed.function());
+        if (!isOutdated(tx, needed)) {
+            return false;
+        }
+        // The running version misses no change, and this one requests a refresh when it first takes the lock.
+        boolean keepsCoverage = test(tx, "can-keep-coverage", context.name(), plan.fingerprint());
+        if (keepsCoverage) {
+            // Precedes the table's lock, so that writers do not wait for a load.
+            Sql.run(tx, sql.get("lock-definition"), context.declaration(), context.name());
+        }
+        List<String> before = keepsCoverage ? coverage(tx, needed) : List.of();
+        Sql.script(
+                tx,
+                InstalledTrigger.read(sql, tx, needed)
+                        .map(function -> function.widen(needed))
+                        .orElse(needed)
+                        .script());
+        if (keepsCoverage) {
+            Sql.run(tx, sql.get("replace-coverage"), before, coverage(tx, needed), context.name());
+        }
+        return true;
+    }
+
+    private List<String> coverage(Connection tx, TriggerScript table) throws SQLException {
+        return Sql.texts(tx, sql.get("read-trigger-coverage"), table.schema(), table.function());
+    }
+
+    private boolean test(Connection tx, String statement, Object... arguments) throws SQLException {
+        return Sql.query(tx, sql.get(statement), row -> row.getBoolean(1), arguments)
+                .contains(true);
+    }
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.Children;
+import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Runs several versions of a definition. */
+@FanoutTest
+class DeployTest {
+
+    private static final String QUERY =
+            "select i.id, jsonb_build_array(i.name, b.name) as document from item i left join brand b on b.id = i.brand";
+    private static final String WIDER = QUERY.replace("b.name", "b.name, i.price");
+    private static final String LOOKUP = "select id from item where brand = any(?)";
+
+    private final TestDatabase database;
+
+    DeployTest(TestDatabase database) {
+        this.database = database;
+    }
+
+    @BeforeEach
+    void createTables() {
+        Node.reset(database);
+        database.execute("""
+                create table brand as select 1 as id, 'acme' as name;
+                create table item as select i as id, 'item' as name, 1 as brand, 5 as price from generate_series(1, 3) i;
+                create table note (item int);
+                create index on item (brand);
+                """);
+    }
+
+    @Test
+    void a_node_resolves_changes_from_the_triggers_of_a_withdrawn_canary() {
+        Documents canary = items(WIDER, LOOKUP.replace("select", "SELECT")).table("note", "item");
+        Documents survivor = items(QUERY, LOOKUP + " and id = 1").table("brand", "id", LOOKUP + " and id > 1");
+        database.execute(canary.triggerSql(database.dataSource()));
+        try (Node node = new Node(database.pool(4), survivor).settled()) {
+            database.execute("update brand set name = 'renamed'; insert into note values (1)");
+            node.applied();
+            assertThat(Node.stored(database)).isEqualTo(Node.rows(database, QUERY));
+            assertThat(database.number("select last_value from fanout.document_job_no_seq"))
+                    .as("only the backfill")
+                    .isOne();
+        }
+    }
+
+    @Test
+    void both_versions_wait_for_changes_and_migrations_but_not_for_the_end_of_a_deploy() {
+        try (Node old = new Node(database.pool(4), items(QUERY, LOOKUP)).settled()) {
+            // Keeps the deploy unfinished, whichever node runs which child.
+            database.execute("""
+                    create function postpone() returns trigger language plpgsql
+                        as 'begin new.changed_at := ''infinity''; return new; end';
+                    create trigger postpone before update of changed_at on fanout.document_definition
+                        for each row execute function postpone();
+                    """);
+            try (Node next = new Node(database.pool(4), items(WIDER, LOOKUP))) {
+                Node.eventually(() -> assertThat(
+                                database.number("select count(*) from fanout.document_definition, jsonb_each(nodes)"))
+                        .isEqualTo(2));
+                database.execute("update item set name = 'first' where id = 1");
+                old.applied();
+                assertThat(Node.stored(database).get("1")).contains("first");
+                database.execute("update brand set name = 'second'");
+                next.applied();
+                assertThat(Node.stored(database).get("2")).contains("second");
+                assertThat(database.column("select refresh || ' ' || reason from fanout.document_refreshes"))
+                        .containsExactly("2 definition");
+
+                database.execute("alter table item alter name type text using 'migrated'");
+                next.applied();
+                assertThat(Node.stored(database).values()).allMatch(document -> document.contains("migrated"));
+            } finally {
+                database.execute("drop function postpone cascade");
+            }
+        }
+    }
+
+    @Test
+    void an_idle_check_writes_nothing_and_keeps_the_released_coverage() throws SQLException {
+        try (Node node = new Node(database.pool(4), items(QUERY, LOOKUP)).settled();
+                Connection holder = database.connect()) {
+            node.applied();
+            holder.setAutoCommit(false);
+            Sql.script(holder, "lock fanout.document_warning in share mode");
+            node.applied();
+
+            Children.Child resolver = node.fanout.children().list().stream()
+                    .filter(child -> child.name().equals("item.resolver"))
+                    .findFirst()
+                    .orElseThrow();
+            assertThat(database.column("select unnest(coverage) from fanout.document_definition"))
+                    .contains("child:item.resolver:" + resolver.epoch() + ":0");
+        }
+    }
+
+    private static Documents items(String query, String lookup) {
+        return Documents.of("item")
+                .query(query)
+                .table("item", "id")
+                .table("brand", "id", lookup)
+                .installTriggers();
+    }
+}
