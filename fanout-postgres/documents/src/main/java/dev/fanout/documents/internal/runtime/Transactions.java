@@ -50,6 +50,10 @@ public final class Transactions {
 
     /** Runs work in a transaction that has run no statement yet. The caller ends it. */
     public <R> R run(Connection tx, OpenDefinition.Work<R> work) throws Exception {
+        return DriverModes.withoutEarlyDescribe(tx, () -> runChecked(tx, work));
+    }
+
+    private <R> R runChecked(Connection tx, OpenDefinition.Work<R> work) throws Exception {
         boolean needsCheck = DriverModes.begin(
                         tx,
                         sql.get("begin"),

@@ -4,6 +4,7 @@ package dev.fanout.documents.internal.sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.concurrent.Callable;
 import org.postgresql.jdbc.AutoSave;
 import org.postgresql.jdbc.PgConnection;
 
@@ -13,9 +14,27 @@ public final class DriverModes {
     private DriverModes() {}
 
     /**
-     * Runs SET TRANSACTION and the query after it. The former would fail after the savepoint of {@code autosave}, and
-     * with {@code prepareThreshold=-1}, which takes a snapshot by describing the query first.
+     * Runs work without {@code prepareThreshold=-1}. With it, the driver describes chained statements first, which takes a
+     * snapshot before SET TRANSACTION and mixes up the columns of their results.
      */
+    public static <R> R withoutEarlyDescribe(Connection tx, Callable<R> work) throws Exception {
+        if (!tx.isWrapperFor(PgConnection.class)) {
+            return work.call();
+        }
+        PgConnection driver = tx.unwrap(PgConnection.class);
+        int threshold = driver.getPrepareThreshold();
+        boolean forceBinary = driver.getForceBinary();
+        driver.setPrepareThreshold(threshold < 0 ? 1 : threshold);
+        driver.setForceBinary(false);
+        try {
+            return work.call();
+        } finally {
+            driver.setPrepareThreshold(threshold);
+            driver.setForceBinary(forceBinary);
+        }
+    }
+
+    /** Runs SET TRANSACTION and the query after it. The former would fail after the savepoint of {@code autosave}. */
     public static <R> List<R> begin(Connection tx, String sql, Sql.Row<R> mapper, Object... parameters)
             throws SQLException {
         if (!tx.isWrapperFor(PgConnection.class)) {
@@ -23,17 +42,11 @@ public final class DriverModes {
         }
         PgConnection driver = tx.unwrap(PgConnection.class);
         AutoSave autosave = driver.getAutosave();
-        int threshold = driver.getPrepareThreshold();
-        boolean forceBinary = driver.getForceBinary();
         driver.setAutosave(AutoSave.NEVER);
-        driver.setPrepareThreshold(threshold < 0 ? 1 : threshold);
-        driver.setForceBinary(false);
         try {
             return Sql.queryAfterCommand(tx, sql, mapper, parameters);
         } finally {
             driver.setAutosave(autosave);
-            driver.setPrepareThreshold(threshold);
-            driver.setForceBinary(forceBinary);
         }
     }
 
