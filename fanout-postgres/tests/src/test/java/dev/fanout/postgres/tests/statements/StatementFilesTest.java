@@ -90,6 +90,8 @@ class StatementFilesTest {
                 "hand-create-jobs",
                 "create-hot",
                 "documents-create-tables",
+                "documents-create-imports",
+                "documents-install-baseline",
                 "audit-create-copy",
                 "writer-create-trigger");
     }
@@ -109,6 +111,7 @@ class StatementFilesTest {
                             .replaceAll("(?m)^--.*", "")
                             .replace("{{database}}", "some_database")
                             .replace("{{schema}}", "fanout")
+                            .replace("${table}", "batch")
                             .replace("{{template}}", "template0");
                     for (String part : sql.strip().split(";\\s*\n", -1)) {
                         planOrParse(database, part.strip());
