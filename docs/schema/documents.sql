@@ -3,14 +3,26 @@
 -- table document_definition (V23)
 -- A transaction locks a definition's row before it loads documents, so a later version always comes from a later snapshot.
 create table fanout.document_definition (
-    name         text not null,
-    fingerprint  text not null, -- of the definition that took the lock last
-    changed_at   timestamp with time zone, -- when another fingerprint replaced it
-    coverage     text[], -- the triggers, partitions and cursors that have seen every change; null before the backfill
-    documents    bigint not null default 0, -- rows in document_id
-    refreshed_at timestamp with time zone, -- the end of the last complete refresh
+    name                 text not null,
+    fingerprint          text not null, -- of the definition that took the lock last
+    changed_at           timestamp with time zone, -- when another fingerprint replaced it
+    coverage             text[], -- the triggers, partitions and cursors that have seen every change; null before the backfill
+    documents            bigint not null default 0, -- rows in document_id
+    refreshed_at         timestamp with time zone, -- the end of the last complete refresh
+    cancelled_deletions  text[],
+    unverified_deletions bigint not null default 0,
+    id_query             text,
+    id_query_path        text,
+    id_query_author      text,
+    id_query_fingerprint text,
+    declared             text,
+    catalog_state        jsonb,
+    migration_job        bigint not null default 0,
+    nodes                jsonb not null default '{}'::jsonb,
+    trigger_access       text[],
     PRIMARY KEY (name)
 ) with (fillfactor=50);
+CREATE TRIGGER record_author BEFORE INSERT OR UPDATE OF name, id_query, id_query_path, id_query_author ON fanout.document_definition FOR EACH ROW WHEN (new.id_query IS NOT NULL) EXECUTE FUNCTION fanout.document_record_author();
 
 -- table document_source (V23)
 -- The triggers that a definition expects on a table.
@@ -60,24 +72,26 @@ create table fanout.document_failure (
 -- table document_job (V23)
 -- A refresh. With neither keys nor a condition it covers all documents. Its first step lists the ids in document_page.
 create table fanout.document_job (
-    no           bigint not null generated always as identity,
-    definition   text not null,
-    reason       text not null, -- backfill, definition, missed, change, retry or request
-    keys         text[],
-    lookup       text, -- the dependency that turns the keys into ids; null if they are ids
-    condition    text,
-    force        boolean not null default false, -- append unchanged documents too
-    state        text not null default 'waiting'::text, -- waiting, running or held
-    total        bigint not null default 0,
-    done         bigint not null default 0,
-    deletions    bigint not null default 0, -- how many it holds back
-    confirmed    boolean not null default false, -- it may delete documents
-    error        text,
-    requested_at timestamp with time zone not null default clock_timestamp(),
-    served_at    timestamp with time zone not null default clock_timestamp(),
-    not_before   timestamp with time zone not null default '-infinity'::timestamp with time zone,
+    no               bigint not null generated always as identity,
+    definition       text not null,
+    reason           text not null, -- backfill, definition, missed, change, retry or request
+    keys             text[],
+    lookup           text, -- the dependency that turns the keys into ids; null if they are ids
+    condition        text,
+    force            boolean not null default false, -- append unchanged documents too
+    state            text not null default 'waiting'::text, -- waiting, running or held
+    total            bigint not null default 0,
+    done             bigint not null default 0,
+    deletions        bigint not null default 0, -- how many it holds back
+    confirmed        boolean not null default false, -- it may delete documents
+    error            text,
+    requested_at     timestamp with time zone not null default clock_timestamp(),
+    served_at        timestamp with time zone not null default clock_timestamp(),
+    not_before       timestamp with time zone not null default '-infinity'::timestamp with time zone,
+    condition_author text,
     PRIMARY KEY (no)
 );
+CREATE TRIGGER record_author BEFORE INSERT OR UPDATE OF definition, condition, condition_author ON fanout.document_job FOR EACH ROW WHEN (new.condition IS NOT NULL) EXECUTE FUNCTION fanout.document_record_author();
 
 -- table document_page (V23)
 create table fanout.document_page (
@@ -94,6 +108,7 @@ create table fanout.document_page (
 create table fanout.document_missed (
     definition text not null
 );
+CREATE TRIGGER document_hand_over AFTER DELETE ON fanout.document_missed FOR EACH STATEMENT EXECUTE FUNCTION fanout.document_hand_over();
 
 -- function document_append (V23)
 -- Appends an event to a stream without waiting for any other transaction. Returns false if the stream does not exist.
@@ -176,31 +191,38 @@ begin
 end
 $function$;
 
--- function document_changed (V23)
+-- function document_changed (V23, V28)
 -- Records that rows with these keys have changed, in events of up to 1,000 keys. A trigger passes at most 500,001 keys; that many
 -- stand for the whole table.
+-- Records that rows with these keys have changed, up to 1,000 keys per row. A trigger passes at most 500,001 keys; that many stand for
+-- the whole table. Reads no table, so it adds no dependency between serializable transactions.
 CREATE OR REPLACE FUNCTION fanout.document_changed(p_definition text, p_dependency text, p_keys text[])
  RETURNS boolean
  LANGUAGE plpgsql
 AS $function$
-declare
-    v_stored boolean;
-    v_keys   jsonb;
 begin
-    if pg_catalog.cardinality(p_keys) <= 1000 then
-        v_stored := fanout.document_append(p_definition || '.changes', p_dependency, pg_catalog.to_jsonb(p_keys));
+    if not pg_catalog.has_table_privilege('fanout.document_change'::pg_catalog.regclass, 'insert')
+       or pg_catalog.row_security_active('fanout.document_change'::pg_catalog.regclass) then
+        return false; -- The write must not fail. document_trigger_fault reports the missing privilege.
+    elsif pg_catalog.cardinality(p_keys) <= 1000 then
+        insert into fanout.document_change (definition, dependency, keys) values (p_definition, p_dependency, p_keys);
     elsif pg_catalog.cardinality(p_keys) > 500000 then
-        v_stored := fanout.document_append(p_definition || '.changes', 'all', '[]');
+        insert into fanout.document_change (definition, dependency, keys) values (p_definition, 'all', '{}');
     else
-        for i in 0 .. (pg_catalog.cardinality(p_keys) - 1) / 1000 loop
-            v_keys := pg_catalog.to_jsonb(p_keys[i * 1000 + 1 : i * 1000 + 1000]);
-            v_stored := fanout.document_append(p_definition || '.changes', p_dependency, v_keys);
-        end loop;
+        insert into fanout.document_change (definition, dependency, keys)
+        select p_definition, p_dependency, pg_catalog.array_agg(k.key)
+          from pg_catalog.unnest(p_keys) with ordinality k (key, n)
+         group by (k.n - 1) / 1000;
     end if;
-    if not v_stored then
-        insert into fanout.document_missed (definition) values (p_definition);
-    end if;
-    return v_stored;
+    -- PREPARE TRANSACTION refuses a transaction that has notified. A busy resolver holds the lock and polls, as in wake().
+    -- The channel MUST equal ChannelNames.changed.
+    return case
+        when pg_catalog.current_setting('max_prepared_transactions') <> '0' then true
+        when not pg_catalog.pg_try_advisory_lock_shared(fanout.document_wake_key(p_definition)) then true
+        when pg_catalog.pg_advisory_unlock_shared(fanout.document_wake_key(p_definition)) then
+            pg_catalog.pg_notify('fanout_changed_' || pg_catalog.lpad(pg_catalog.to_hex((fanout.wake_keys())[1]), 16, '0'),
+                                 p_definition) is not null
+    end;
 end
 $function$;
 
@@ -231,7 +253,7 @@ begin
 end
 $function$;
 
--- function document_trigger_fault (V23)
+-- function document_trigger_fault (V23, V32)
 -- Returns what is wrong with a table's triggers, or null. Finds objects in the catalogs, so it needs no rights on their schema.
 CREATE OR REPLACE FUNCTION fanout.document_trigger_fault(p_schema text, p_table text, p_function text, p_marker text, p_triggers integer)
  RETURNS text
@@ -242,8 +264,7 @@ AS $function$
                when (select count(*) from pg_catalog.pg_trigger t where t.tgrelid = c.oid and t.tgfoid = f.oid) < p_triggers then 'missing'
                when pg_catalog.strpos(f.prosrc, p_marker) = 0 then 'outdated'
                when exists (select from pg_catalog.pg_trigger t where t.tgfoid = f.oid and t.tgenabled not in ('O', 'A')) then 'disabled'
-               when not pg_catalog.has_table_privilege(f.proowner, 'fanout.outbox'::regclass, 'insert')
-                   then 'owned by a role that is not an appender'
+               when not fanout.document_can_record(f.proowner) then 'owned by a role that is not an appender'
            end
       from (select) one
       left join pg_catalog.pg_namespace n on n.nspname = p_schema
@@ -251,14 +272,18 @@ AS $function$
       left join pg_catalog.pg_proc f on f.pronamespace = n.oid and f.proname = p_function and f.pronargs = 0
 $function$;
 
--- function refresh_documents (V23)
+-- function refresh_documents (V23, V30)
 -- Requests a refresh of all documents, of those with the given ids, or of those whose row meets an SQL condition. A node runs the
 -- condition with its own privileges, so only a runner may insert a job.
+-- Requests a refresh of all documents, of those with the given ids, or of those whose row meets an SQL condition. A condition that
+-- cannot be evaluated here is stored. A node runs it only if the caller has the node's privileges, and otherwise refreshes everything.
 CREATE OR REPLACE FUNCTION fanout.refresh_documents(definition text, ids text[] DEFAULT NULL::text[], condition text DEFAULT NULL::text, force boolean DEFAULT false)
  RETURNS void
  LANGUAGE plpgsql
 AS $function$
 #variable_conflict use_variable
+declare
+    v_ids text[] := pg_catalog.array_remove(ids, null);
 begin
     if not exists (select from fanout.document_definition d where d.name = definition) then
         raise exception using errcode = 'undefined_object',
@@ -270,8 +295,11 @@ begin
         raise exception using errcode = 'invalid_parameter_value', message = 'ids and condition exclude each other',
             hint = 'Omit one of the two arguments.';
     end if;
+    if condition is not null then
+        v_ids := fanout.document_evaluate_condition(definition, condition);
+    end if;
     insert into fanout.document_job (definition, reason, keys, condition, force, confirmed)
-    values (definition, 'request', pg_catalog.array_remove(ids, null), condition, force is true, ids is not null);
+    values (definition, 'request', v_ids, case when v_ids is null then condition end, force is true, ids is not null);
     perform fanout.document_append(definition || '.refreshes', 'continue', '[]');
 end
 $function$;
@@ -296,15 +324,32 @@ begin
 end
 $function$;
 
--- function cancel_document_refresh (V23)
+-- function cancel_document_refresh (V23, V30)
 -- Cancels a refresh whose reason is 'request'. The others must finish for the documents to be right. Returns whether there was one.
+-- Cancels a refresh whose reason is 'request'. The others must finish for the documents to be right. Returns whether there was one.
+-- Its held deletions stay protected, and the changes that waited for its count continue.
 CREATE OR REPLACE FUNCTION fanout.cancel_document_refresh(refresh bigint)
  RETURNS boolean
  LANGUAGE plpgsql
 AS $function$
+declare
+    v_job record;
 begin
-    delete from fanout.document_job j where j.no = refresh and j.reason = 'request';
-    return found;
+    select j.definition, j.state into v_job from fanout.document_job j where j.no = refresh and j.reason = 'request' for update;
+    if not found then
+        return false;
+    end if;
+    if v_job.state = 'held' then
+        update fanout.document_definition d
+           set cancelled_deletions = array(select pg_catalog.unnest(d.cancelled_deletions)
+                                           union
+                                           select pg_catalog.unnest(p.ids) from fanout.document_page p where p.job = refresh)
+         where d.name = v_job.definition;
+    end if;
+    delete from fanout.document_job j where j.no = refresh;
+    update fanout.document_job j set not_before = '-infinity'
+     where j.definition = v_job.definition and j.state = 'waiting' and j.error is null and j.not_before > pg_catalog.clock_timestamp();
+    return true;
 end
 $function$;
 
@@ -389,3 +434,637 @@ select j.definition, 'document_backlog', 'WARNING',
   from fanout.document_job j
  where j.reason = 'change' and j.requested_at < clock_timestamp() - interval '5 minutes'
  group by j.definition;
+
+-- table document_change (V28)
+-- The keys that a transaction has changed. MUST have no unique index, foreign key or sequence: nothing may make a writer wait or fail,
+-- not even rows that a restore loads beside new ones.
+create table fanout.document_change (
+    xid        bigint not null default txid_current(), -- of the top-level transaction
+    written_at timestamp with time zone not null default clock_timestamp(),
+    definition text collate "C" not null,
+    dependency text collate "C" not null,
+    keys       text[] not null
+) with (autovacuum_vacuum_threshold=10000, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_insert_threshold=-1, vacuum_truncate=off);
+CREATE INDEX document_change_order ON fanout.document_change USING btree (definition, xid, written_at);
+
+-- table document_frontier (V28)
+-- Where a definition's unresolved changes can be, so that readers skip the dead rows that a held snapshot keeps. Each step replaces the
+-- row, because a reader would have to skip the dead versions of an updated one. Without a valid row, readers scan all changes.
+create table fanout.document_frontier (
+    definition text collate "C" not null,
+    step       bigint not null,
+    mark       bigint not null, -- transactions from this id on can have changes
+    open_xids  bigint[] not null, -- and so can these lower ones
+    last_xid   bigint not null, -- the last change taken; a large transaction continues there
+    last_at    timestamp with time zone not null,
+    writer     xid not null -- differs from xmin after a logical restore, which invalidates the transaction ids
+) with (autovacuum_vacuum_threshold=10000, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_insert_threshold=-1, vacuum_truncate=off);
+CREATE INDEX document_frontier_step ON fanout.document_frontier USING btree (definition, step);
+
+-- function document_wake_key (V28)
+-- Returns the key of the advisory lock that makes writers skip NOTIFY. MUST stay one expression, so that the planner inlines it.
+CREATE OR REPLACE FUNCTION fanout.document_wake_key(p_definition text)
+ RETURNS bigint
+ LANGUAGE sql
+ STABLE
+AS $function$
+    select pg_catalog.hashtextextended(p_definition collate pg_catalog."C", (fanout.wake_keys())[1])
+$function$;
+
+-- function document_change_ranges (V28)
+-- Returns the ranges of document_change_order that can hold a definition's changes, in ascending order.
+CREATE OR REPLACE FUNCTION fanout.document_change_ranges(p_definition text)
+ RETURNS TABLE(low bigint, low_at timestamp with time zone, high bigint)
+ LANGUAGE plpgsql
+ STABLE ROWS 1
+AS $function$
+declare
+    v_frontier record;
+begin
+    select f.*, f.xmin = f.writer as valid into v_frontier
+      from fanout.document_frontier f where f.definition = p_definition order by f.step desc limit 1;
+    foreach low in array case when v_frontier.valid then v_frontier.open_xids || v_frontier.mark else '{0}' end loop
+        low_at := case when low = v_frontier.last_xid then v_frontier.last_at else '-infinity' end;
+        high := case when v_frontier.valid and low < v_frontier.mark then low else 9223372036854775807 end;
+        return next;
+    end loop;
+end
+$function$;
+
+-- function document_unresolved (V28)
+-- Counts a definition's unresolved changes up to a limit, and returns when the oldest of those was written. SECURITY DEFINER because
+-- the readers of the view lag may not read the keys.
+CREATE OR REPLACE FUNCTION fanout.document_unresolved(p_definition text, p_limit integer, OUT changes bigint, OUT since timestamp with time zone)
+ RETURNS record
+ LANGUAGE plpgsql
+ STABLE SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
+ SET jit TO 'off'
+ SET plan_cache_mode TO 'force_generic_plan'
+AS $function$
+begin
+    select count(*), min(u.written_at) into changes, since
+      from (select c.written_at
+              from fanout.document_change_ranges(p_definition) r
+             cross join lateral (select k.written_at from fanout.document_change k
+                                  where k.definition = p_definition and (k.xid, k.written_at) >= (r.low, r.low_at) and k.xid <= r.high
+                                  order by k.xid, k.written_at limit p_limit) c
+             limit p_limit) u;
+end
+$function$;
+
+-- function document_take_changes (V28)
+-- Deletes a batch of changes and returns them, one row per transaction and dependency. The column more says that the batch was full.
+--
+-- A batch has at most 10,000 changes and about 50,000 keys. It also ends between two transactions once it has p_page keys, of which
+-- each transaction contributes at most 100: the caller defers larger ones.
+--
+-- No late commit is missed. The snapshot is read before the scan, so the scan sees every transaction that had ended by then. The new
+-- frontier keeps all others, and those that a full batch did not reach. MUST run in READ COMMITTED.
+CREATE OR REPLACE FUNCTION fanout.document_take_changes(p_definition text, p_page integer)
+ RETURNS TABLE(dependency text, keys text[], written_at timestamp with time zone, more boolean)
+ LANGUAGE plpgsql
+ SET lock_timeout TO '0'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
+ SET jit TO 'off'
+ SET plan_cache_mode TO 'force_generic_plan'
+AS $function$
+declare
+    v_snapshot pg_catalog.txid_snapshot;
+    v_range    record;
+    v_change   record;
+    v_rows     tid[] := '{}';
+    v_keys     integer := 0;
+    v_paged    integer := 0;
+    v_xid_keys integer := 0;
+    v_last_xid bigint;
+    v_last_at  timestamptz;
+    v_full     boolean := false;
+    v_mark     bigint;
+    v_open     bigint[] := '{}';
+begin
+    -- The caller locks this row to publish. Locking it first keeps two callers from deadlocking over the changes. With a
+    -- lock timeout, the caller would lose its place and could starve behind the pages of a refresh.
+    perform from fanout.document_definition d where d.name = p_definition for update;
+    v_snapshot := pg_catalog.txid_current_snapshot();
+    v_mark := pg_catalog.txid_snapshot_xmax(v_snapshot);
+    for v_range in select * from fanout.document_change_ranges(p_definition) loop
+        for v_change in
+            select k.ctid, k.xid, k.written_at, pg_catalog.cardinality(k.keys) as size
+              from fanout.document_change k
+             where not v_full and k.definition = p_definition
+               and (k.xid, k.written_at) >= (v_range.low, v_range.low_at) and k.xid <= v_range.high
+             order by k.xid, k.written_at
+        loop
+            if v_change.xid <> v_last_xid then
+                v_paged := v_paged + least(v_xid_keys, 100);
+                v_xid_keys := 0;
+            end if;
+            v_full := v_paged >= p_page or v_keys >= 50000 or pg_catalog.cardinality(v_rows) >= 10000;
+            exit when v_full;
+            v_rows := pg_catalog.array_append(v_rows, v_change.ctid);
+            v_keys := v_keys + v_change.size;
+            v_xid_keys := v_xid_keys + v_change.size;
+            v_last_xid := v_change.xid;
+            v_last_at := v_change.written_at;
+        end loop;
+        if v_full and v_range.low = v_range.high then
+            v_open := v_open || v_range.low;
+        elsif v_full then
+            v_mark := least(v_mark, greatest(v_range.low, v_last_xid));
+        end if;
+    end loop;
+    if v_last_xid is null then
+        return;
+    end if;
+
+    -- A snapshot does not list its own transaction, in which a loader may still change a watched table. A restored change can carry
+    -- the id of a transaction that has yet to end, which must not be continued in the middle.
+    with replaced as (
+        delete from fanout.document_frontier f
+         where f.ctid = (select n.ctid from fanout.document_frontier n where n.definition = p_definition order by n.step desc limit 1)
+        returning f.step)
+    insert into fanout.document_frontier (definition, step, mark, open_xids, last_xid, last_at, writer)
+    values (p_definition, coalesce((select r.step + 1 from replaced r), 0), v_mark,
+            array(select distinct o.xid
+                    from (select pg_catalog.unnest(v_open || pg_catalog.txid_current())
+                          union all
+                          select pg_catalog.txid_snapshot_xip(v_snapshot)) o (xid)
+                   where o.xid < v_mark order by 1),
+            v_last_xid, case when pg_catalog.txid_visible_in_snapshot(v_last_xid, v_snapshot) and v_last_xid <> pg_catalog.txid_current()
+                             then v_last_at else '-infinity' end,
+            pg_catalog.pg_current_xact_id()::xid);
+
+    return query
+    with taken as (delete from fanout.document_change k where k.ctid = any (v_rows) returning k.*)
+    select t.dependency, pg_catalog.array_remove(pg_catalog.array_agg(distinct u.key collate pg_catalog."C"), null),
+           min(t.written_at), v_full
+      from taken t
+      left join lateral pg_catalog.unnest(t.keys) u (key) on true
+     group by t.xid, t.dependency;
+end
+$function$;
+
+-- view document_change_definitions (V28)
+-- The definitions that have changes, found with one index probe each.
+create view fanout.document_change_definitions as
+with recursive found (definition) as (
+    select min(c.definition) from fanout.document_change c
+    union all
+    select (select min(c.definition) from fanout.document_change c where c.definition > f.definition)
+      from found f where f.definition is not null)
+select f.definition collate pg_catalog."default" as definition from found f where f.definition is not null;
+
+-- view document_orphans (V28)
+-- Changes that no resolver's lag shows. The first minute is left to an application that is starting.
+create view fanout.document_orphans as
+select d.definition, 'document_orphaned' as kind, 'WARNING' as severity,
+       format('Triggers record changes for documents %1$s, but child %1$s.resolver is not attached.', d.definition) as cause,
+       format('Start an application that declares the documents. If they were removed, drop their trigger functions with CASCADE, and run:'
+              ' delete from fanout.document_change where definition = %L', d.definition) as remedy
+  from fanout.document_change_definitions d
+ where not exists (select from fanout.attachment a where a.child = d.definition || '.resolver' and a.detached_at is null)
+   and (fanout.document_unresolved(d.definition, 1)).since < pg_catalog.clock_timestamp() - interval '1 minute';
+
+-- function document_collapse_changes (V28)
+-- Bounds the table while nothing resolves. Where a definition has over 100,000 changes and they have waited five minutes, or any have
+-- waited a day, it replaces the oldest batch with one change that requests a complete refresh. Returns whether to call it again.
+CREATE OR REPLACE FUNCTION fanout.document_collapse_changes()
+ RETURNS boolean
+ LANGUAGE plpgsql
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+declare
+    v_definition text;
+    v_taken      record;
+begin
+    for v_definition in
+        select d.definition
+          from fanout.document_change_definitions d
+         cross join lateral fanout.document_unresolved(d.definition, 100001) u
+         where u.changes > 100000 and u.since < pg_catalog.clock_timestamp() - interval '5 minutes'
+            or u.changes > 1 and u.since < pg_catalog.clock_timestamp() - interval '1 day'
+    loop
+        perform from fanout.document_definition d where d.name = v_definition for update skip locked;
+        continue when not found and exists (select from fanout.document_definition d where d.name = v_definition);
+        select min(t.written_at) as since, bool_or(t.more) as more into v_taken
+          from fanout.document_take_changes(v_definition, 2147483647) t;
+        insert into fanout.document_change (definition, dependency, keys, written_at)
+        select v_definition, 'unreadable', '{}', v_taken.since where v_taken.since is not null;
+        if v_taken.more then
+            return true;
+        end if;
+    end loop;
+    insert into fanout.problem (kind, subject, severity, cause, remedy, expires_at)
+    select o.kind, o.definition, o.severity, o.cause, o.remedy, pg_catalog.clock_timestamp() + interval '3 minutes'
+      from fanout.document_orphans o
+    on conflict (kind, subject) do update set expires_at = excluded.expires_at;
+    return false;
+end
+$function$;
+
+-- function document_direct_dependencies (V28)
+-- Returns the last eight characters of the names that a definition's dependencies have if their keys are ids. A name ends in a hash of
+-- table, key columns and lookup, so this hashes each list of up to four of a trigger's key columns without a lookup. A name that it
+-- misses costs a complete refresh.
+CREATE OR REPLACE FUNCTION fanout.document_direct_dependencies(p_definition text)
+ RETURNS text[]
+ LANGUAGE sql
+ STABLE
+ SET jit TO 'off'
+AS $function$
+    with recursive key_column (relation, name) as (
+        select '"' || replace(s.schema_name, '"', '""') || '"."' || replace(s.table_name, '"', '""') || '"', a.attname::text
+          from fanout.document_source s
+          join pg_catalog.pg_namespace n on n.nspname = s.schema_name
+          join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relname = s.table_name
+          join pg_catalog.pg_proc f on f.pronamespace = n.oid and f.proname = s.function_name
+          join pg_catalog.pg_attribute a on a.attrelid = c.oid
+         where s.definition = p_definition and strpos(f.prosrc, '."' || replace(a.attname, '"', '""') || '"::text') > 0
+    ), candidate (relation, names) as (
+        select k.relation, array[k.name] from key_column k
+        union all
+        select c.relation, c.names || k.name
+          from candidate c join key_column k on k.relation = c.relation and k.name <> all (c.names)
+         where cardinality(c.names) < 4)
+    select array(select left(encode(sha256(convert_to(c.relation || array_to_string(c.names, ', ') || 'null', 'UTF8')), 'hex'), 8)
+                   from candidate c)
+$function$;
+
+-- function document_hand_over (V28)
+-- Turns changes into refreshes while the resolver runs on a node from before V28, which does not read document_change. Such a node
+-- deletes from document_missed every five seconds and at each barrier, under the definition's lock. Events would not do: they would
+-- follow the barrier, whereas awaitApplied waits for the refreshes that exist when the barrier has passed.
+CREATE OR REPLACE FUNCTION fanout.document_hand_over()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+declare
+    v_definition text;
+    v_direct     text[];
+    v_more       boolean;
+begin
+    for v_definition in
+        select d.name from fanout.document_definition d
+         where exists (select from fanout.lease l join fanout.node n on n.id = l.node
+                        where l.resource ^@ ('child/' || d.name || '.resolver/') and n.schema_version < 28)
+           for update of d skip locked
+    loop
+        continue when (fanout.document_unresolved(v_definition, 1)).changes = 0;
+        v_direct := fanout.document_direct_dependencies(v_definition);
+        loop
+            with taken as (
+                select t.*, t.dependency not in ('all', 'unreadable') as has_keys
+                  from fanout.document_take_changes(v_definition, 2147483647) t
+            ), stored as (
+                insert into fanout.document_job (definition, reason, keys, lookup, confirmed, requested_at)
+                select v_definition, case t.dependency when 'unreadable' then 'missed' else 'change' end,
+                       case when t.has_keys then pg_catalog.array_remove(pg_catalog.array_agg(distinct u.key), null) end,
+                       case when t.has_keys and pg_catalog.right(t.dependency, 8) <> all (v_direct) then t.dependency end,
+                       t.dependency <> 'unreadable', least(min(t.written_at), pg_catalog.clock_timestamp())
+                  from taken t
+                  left join lateral pg_catalog.unnest(t.keys) u (key) on true
+                 group by t.dependency, t.has_keys)
+            select bool_or(t.more) into v_more from taken t;
+            exit when v_more is not true;
+        end loop;
+    end loop;
+    return null;
+end
+$function$;
+
+-- function document_publish (V29)
+-- Compares loaded documents with their stored digests, and appends those that differ. A requested id without a digest is deleted.
+-- The caller holds the definition's lock. The five arrays from p_ids on have one element per loaded row. Without p_may_delete,
+-- deletions are only reported. p_wake is the name of a WakeMode.
+--
+-- Returns the ids that were 'appended' and 'deferred' in one row each, and a row 'save' or 'delete' for each event that the
+-- caller MUST append in this transaction. That applies to a row without an element in p_documents, and to all if p_streams is null.
+-- Reads and writes: document_id, document_failure, document_definition, entity, event, outbox.
+-- Locks: the entities' rows by (tenant, id). MUST stay a chain, as in append-one.sql: entity's lock, event, outbox id, wake.
+-- The plan must not depend on statistics, because a backfill starts on empty tables. The FULL join rules out a nested loop.
+-- Text arguments MUST have the default collation, or the statements miss the entity's index.
+CREATE OR REPLACE FUNCTION fanout.document_publish(p_definition text, p_requested text[], p_may_delete boolean, p_force boolean, p_streams integer[], p_wake text, p_ids text[], p_tenants text[], p_digests text[], p_sizes integer[], p_documents jsonb[])
+ RETURNS TABLE(action text, ids text[], id text, tenant text, digest text)
+ LANGUAGE plpgsql
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+ SET plan_cache_mode TO 'force_generic_plan'
+AS $function$
+#variable_conflict use_column
+declare
+    -- One element per event. The row is an index of the loaded arrays, and null for a tombstone.
+    v_ids      text[];
+    v_tenants  text[];
+    v_rows     integer[];
+    v_entities bigint[];
+    v_versions bigint[];
+    v_seqs     bigint[];
+    v_placed   integer[];
+    v_removed  text[];
+    v_deferred text[];
+    v_stream   fanout.stream;
+    v_key      bigint;
+    v_notified boolean;
+begin
+    if pg_catalog.cardinality(p_ids) > 1 then
+        if exists (select from pg_catalog.unnest(p_ids) i (id) group by i.id collate "C" having count(*) > 1) then
+            raise cardinality_violation using message = 'the query returns several rows with this id; aggregate them';
+        end if;
+    end if;
+    if pg_catalog.array_position(p_tenants, null) is not null then
+        raise null_value_not_allowed using message = 'the tenant is null; give the row a tenant, or exclude it from the query';
+    end if;
+
+    with compared as materialized (
+        select i.id, i.n, k.tenant as stored_tenant, k.digest as stored_digest,
+               p_digests[i.n] is null as absent, p_tenants[i.n] is distinct from k.tenant as moved,
+               p_digests[i.n] is null and k.tenant is not null and not p_may_delete as deferred
+          from (select coalesce(l.id, r.id) as id, l.n::integer
+                  from pg_catalog.unnest(p_ids) with ordinality l (id, n)
+                  full join pg_catalog.unnest(p_requested) r (id) on r.id = l.id) i
+          left join lateral (select d.tenant, (select e.state #>> '{}' from fanout.entity e
+                                                where e.tenant = d.tenant and e.type = p_definition and e.id = i.id) as digest
+                               from fanout.document_id d
+                              where d.definition = p_definition and d.id = i.id limit 1) k on true
+    )
+    select e.*, d.* into v_ids, v_tenants, v_rows, v_placed, v_removed, v_deferred
+      from (select array_agg(s.id), array_agg(s.tenant), array_agg(s.n)
+              from (select * from (select c.id, p_tenants[c.n] as tenant, c.n from compared c
+                                    where not c.absent and (p_force or c.moved or p_digests[c.n] is distinct from c.stored_digest)
+                                   union all
+                                   -- An erased document has no digest, and already has its tombstone.
+                                   select c.id, c.stored_tenant, null from compared c
+                                    where c.stored_digest is not null and (c.absent or c.moved) and not c.deferred) u
+                     order by u.tenant collate "C", u.id collate "C") s) e,
+           (select array_agg(c.n) filter (where c.moved and not c.absent),
+                   array_agg(c.id) filter (where c.stored_tenant is not null and (c.absent or c.moved) and not c.deferred),
+                   array_agg(c.id) filter (where c.deferred)
+              from compared c) d;
+
+    if v_removed is not null then
+        delete from fanout.document_id d where d.definition = p_definition and d.id = any (v_removed);
+    end if;
+    if v_placed is not null then
+        insert into fanout.document_id (definition, id, tenant)
+        select p_definition, p_ids[n], p_tenants[n] from pg_catalog.unnest(v_placed) n;
+    end if;
+    if pg_catalog.cardinality(v_placed) is distinct from pg_catalog.cardinality(v_removed) then
+        update fanout.document_definition d
+           set documents = d.documents + coalesce(pg_catalog.cardinality(v_placed), 0) - coalesce(pg_catalog.cardinality(v_removed), 0)
+         where d.name = p_definition;
+    end if;
+    if exists (select from fanout.document_failure f where f.definition = p_definition) then
+        delete from fanout.document_failure f
+         where f.definition = p_definition
+           and f.id_hash = any (array(select pg_catalog.sha256(pg_catalog.convert_to(i, 'UTF8'))
+                                        from pg_catalog.unnest(p_requested || p_ids) i));
+    end if;
+    if v_deferred is not null then
+        return query select 'deferred', v_deferred, null::text, null::text, null::text;
+    end if;
+
+    if p_streams is null or p_documents is null or pg_catalog.array_position(p_documents, null) is not null then
+        return query
+        select case when e.n is null then 'delete' else 'save' end, null::text[], e.id, e.tenant, p_digests[e.n]
+          from unnest(v_ids, v_tenants, v_rows) e (id, tenant, n)
+         where p_streams is null or e.n is not null and p_documents[e.n] is null;
+        select array_agg(e.id), array_agg(e.tenant), array_agg(e.n) into v_ids, v_tenants, v_rows
+          from unnest(v_ids, v_tenants, v_rows) e (id, tenant, n)
+         where p_streams is not null and (e.n is null or p_documents[e.n] is not null);
+    end if;
+    if v_ids is null then
+        return;
+    end if;
+
+    -- An INSERT returns its rows in the order in which it receives them, so the arrays stay aligned.
+    -- A batch of new documents usually has no entities yet, and a plain INSERT is cheaper than the upsert.
+    if pg_catalog.cardinality(v_ids) >= 16 and pg_catalog.cardinality(v_placed) >= pg_catalog.cardinality(v_ids) and v_removed is null then
+        begin
+            with created as (
+                insert into fanout.entity (version, tenant, type, id, deleted, state)
+                select 1, v_tenants[i], p_definition, v_ids[i], false, pg_catalog.to_jsonb(p_digests[v_rows[i]])
+                  from pg_catalog.generate_series(1, pg_catalog.cardinality(v_ids)) i
+                returning no, version
+            )
+            select array_agg(c.no), array_agg(c.version) into v_entities, v_versions from created c;
+        exception when unique_violation then
+            v_entities := null;
+        end;
+    end if;
+    if v_entities is null then
+        with changed as (
+            insert into fanout.entity as e (version, tenant, type, id, deleted, state)
+            select 1, v_tenants[i], p_definition, v_ids[i], v_rows[i] is null, pg_catalog.to_jsonb(p_digests[v_rows[i]])
+              from pg_catalog.generate_series(1, pg_catalog.cardinality(v_ids)) i
+            on conflict (tenant, type, id) do update set version = e.version + 1, deleted = excluded.deleted, state = excluded.state
+            returning e.no, e.version
+        )
+        select array_agg(c.no), array_agg(c.version) into v_entities, v_versions from changed c;
+    end if;
+    with written as (
+        insert into fanout.event (entity_no, version, id, size, type, deleted, streams, payload)
+        select v_entities[i], v_versions[i], pg_catalog.gen_random_uuid(), coalesce(p_sizes[v_rows[i]], 4),
+               p_definition || case when v_rows[i] is null then '.deleted' else '.saved' end, v_rows[i] is null, p_streams,
+               coalesce(p_documents[v_rows[i]], 'null')
+          from pg_catalog.generate_series(1, pg_catalog.cardinality(v_ids)) i
+        returning seq
+    )
+    select array_agg(w.seq) into v_seqs from written w;
+
+    for v_stream in select s.* from fanout.stream s where s.no = any (p_streams) loop
+        insert into fanout.outbox (id, event_seq, lane, stream, partition)
+        select fanout.outbox_id(v_stream.lane), w.seq, v_stream.lane, v_stream.no,
+               case when v_stream.partitions = 1 then 0
+                    else fanout.append_partition(v_stream, v_tenants[w.i], p_definition, v_ids[w.i]) end
+          from pg_catalog.unnest(v_seqs) with ordinality w (seq, i);
+        v_key := case when p_wake <> 'NEVER' then (fanout.wake_keys())[v_stream.lane + 1] end;
+        v_notified := fanout.wake(v_key, 'fanout_appended_' || pg_catalog.lpad(pg_catalog.to_hex(v_key), 16, '0'), p_wake = 'ALWAYS');
+    end loop;
+    return query select 'appended', v_ids, null::text, null::text, null::text;
+end
+$function$;
+
+-- function document_record_author (V30)
+-- Records who stores SQL. Every runner can write both tables, but can name only a role whose privileges it has.
+CREATE OR REPLACE FUNCTION fanout.document_record_author()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+begin
+    if tg_table_name = 'document_job' then
+        if pg_has_role(to_regrole(quote_ident(new.condition_author)), 'usage') is not true then
+            new.condition_author := current_user;
+        end if;
+    elsif pg_has_role(to_regrole(quote_ident(new.id_query_author)), 'usage') is not true then
+        new.id_query := null;
+    end if;
+    return new;
+end
+$function$;
+
+-- function document_matching_ids (V30)
+-- Returns the ids that meet a condition, printed as a node prints them. Runs with the caller's privileges, in a read-only
+-- subtransaction that is always rolled back. The cursor refuses several statements.
+CREATE OR REPLACE FUNCTION fanout.document_matching_ids(p_query text, p_path text, p_condition text)
+ RETURNS text[]
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET "TimeZone" TO 'UTC'
+ SET "DateStyle" TO 'ISO'
+AS $function$
+declare
+    v_query  text := format(E'select array(%s and (%s\n))', p_query, p_condition);
+    v_cursor refcursor;
+    v_ids    text[];
+begin
+    perform set_config('transaction_read_only', 'on', true), set_config('search_path', p_path, true);
+    open v_cursor for execute v_query;
+    fetch v_cursor into v_ids;
+    raise sqlstate 'FN000';
+exception when sqlstate 'FN000' then
+    return coalesce(array_remove(v_ids, null), '{}');
+end
+$function$;
+
+-- function document_reads_more_than (V30)
+-- Returns whether the current role can read or call anything that another role cannot.
+CREATE OR REPLACE FUNCTION fanout.document_reads_more_than(p_role oid)
+ RETURNS boolean
+ LANGUAGE sql
+ STABLE
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+    select exists (select from pg_class c
+                    where c.relkind in ('r', 'p', 'v', 'm', 'f', 'S') and c.relpersistence <> 't'
+                      and has_table_privilege(c.oid, 'select') and has_schema_privilege(c.relnamespace, 'usage')
+                      and (c.relrowsecurity or not has_table_privilege(p_role, c.oid, 'select')
+                           or not has_schema_privilege(p_role, c.relnamespace, 'usage')))
+        or exists (select from pg_attribute a
+                    where a.attacl is not null and has_column_privilege(a.attrelid, a.attnum, 'select')
+                      and not has_column_privilege(p_role, a.attrelid, a.attnum, 'select'))
+        or exists (select from pg_proc f
+                    where has_function_privilege(f.oid, 'execute') and has_schema_privilege(f.pronamespace, 'usage')
+                      and not (has_function_privilege(p_role, f.oid, 'execute') and has_schema_privilege(p_role, f.pronamespace, 'usage')))
+        or exists (select from pg_roles r
+                    where r.rolname ^@ 'pg_' and pg_has_role(r.oid, 'usage') and not pg_has_role(p_role, r.oid, 'usage'))
+$function$;
+
+-- function document_evaluate_condition (V30)
+-- Evaluates a condition in the caller's session. Returns null if no node has stored the query of the definition's current version.
+--
+-- The caller wrote the condition and a node wrote the query, and neither may gain the other's privileges. The query runs directly if
+-- its author has the caller's privileges, or could replace this function anyway. Otherwise it runs as the weaker of the two roles, in
+-- a temporary SECURITY DEFINER function. SET ROLE would not do, because the query could undo it.
+CREATE OR REPLACE FUNCTION fanout.document_evaluate_condition(p_definition text, p_condition text)
+ RETURNS text[]
+ LANGUAGE plpgsql
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+declare
+    v_query  text;
+    v_path   text;
+    v_author regrole;
+    v_ids    text[];
+begin
+    select d.id_query, d.id_query_path, to_regrole(quote_ident(d.id_query_author)) into v_query, v_path, v_author
+      from fanout.document_definition d
+     where d.name = p_definition and d.id_query_fingerprint = d.fingerprint;
+    if v_query is null or v_author is null then
+        return null;
+    end if;
+    if pg_has_role(v_author, session_user, 'usage')
+       or pg_has_role(v_author, (select c.relowner from pg_class c where c.oid = 'fanout.document_job'::regclass), 'usage') then
+        return fanout.document_matching_ids(v_query, v_path, p_condition);
+    end if;
+    if not has_database_privilege(current_database(), 'temporary')
+       or not (pg_has_role(v_author, 'usage') or pg_has_role(v_author, current_user, 'usage'))
+          and fanout.document_reads_more_than(v_author) then
+        raise warning using
+            message = format('role %I cannot safely run the query of role %s, so the condition is not checked and all documents may be'
+                             ' refreshed', current_user, v_author),
+            hint = 'Pass ids => array(select id::text from ... where ...) instead.';
+        return null;
+    end if;
+    create function pg_temp.fanout_matching_ids(text, text, text) returns text[] language sql security definer
+        as 'select fanout.document_matching_ids($1, $2, $3)';
+    if pg_has_role(v_author, 'usage') then
+        execute format('alter function pg_temp.fanout_matching_ids owner to %s', v_author);
+    end if;
+    execute 'select pg_temp.fanout_matching_ids($1, $2, $3)' into v_ids using v_query, v_path, p_condition;
+    drop function pg_temp.fanout_matching_ids;
+    return v_ids;
+end
+$function$;
+
+-- function document_held_ids (V30)
+-- Returns the ids that only a confirmation may delete, possibly with duplicates.
+CREATE OR REPLACE FUNCTION fanout.document_held_ids(p_definition text)
+ RETURNS SETOF text
+ LANGUAGE sql
+ STABLE
+AS $function$
+    select pg_catalog.unnest(p.ids)
+      from fanout.document_job j
+      join fanout.document_page p on p.job = j.no
+     where j.definition = p_definition and j.state = 'held'
+    union all
+    select pg_catalog.unnest(d.cancelled_deletions) from fanout.document_definition d where d.name = p_definition
+$function$;
+
+-- function poll_timers (V30)
+-- Returns whether a timer is due, and the microseconds until the next one that is not, or null. The function carries the planner
+-- settings, which would otherwise cost an idle node a second statement at every poll.
+CREATE OR REPLACE FUNCTION fanout.poll_timers(OUT due boolean, OUT micros bigint)
+ RETURNS record
+ LANGUAGE plpgsql
+ STABLE
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+begin
+    due := (select t.fire_at from fanout.timer t where t.fire_at <= pg_catalog.statement_timestamp() order by t.fire_at limit 1)
+           is not null;
+    micros := (select pg_catalog.ceil(extract(epoch from t.fire_at - pg_catalog.statement_timestamp()) * 1000000)::bigint
+               from fanout.timer t where t.fire_at > pg_catalog.statement_timestamp() order by t.fire_at limit 1);
+end
+$function$;
+
+-- function document_can_record (V32)
+-- Returns whether a trigger function with this owner can record changes. MUST match the checks in it and in document_changed.
+CREATE OR REPLACE FUNCTION fanout.document_can_record(p_role oid)
+ RETURNS boolean
+ LANGUAGE sql
+ STABLE
+AS $function$
+    select pg_catalog.has_schema_privilege(r.oid, c.relnamespace, 'usage')
+       and pg_catalog.has_table_privilege(r.oid, c.oid, 'insert')
+       and (select count(distinct f.proname) = 4 from pg_catalog.pg_proc f
+             where f.pronamespace = c.relnamespace and f.proname in ('document_changed', 'document_wake_key', 'wake_keys', 'wake_key')
+               and pg_catalog.has_function_privilege(r.oid, f.oid, 'execute'))
+       and (not c.relrowsecurity or r.rolsuper or r.rolbypassrls
+            or not c.relforcerowsecurity and pg_catalog.pg_has_role(r.oid, c.relowner, 'usage'))
+      from pg_catalog.pg_class c, pg_catalog.pg_roles r
+     where c.oid = pg_catalog.to_regclass('fanout.document_change') and r.oid = p_role
+$function$;
+
+-- function skip_known_child_filter (V32)
+-- A data-only restore loads attachment first, whose trigger fills child_filter. The dump's own rows must then not fail as duplicates.
+CREATE OR REPLACE FUNCTION fanout.skip_known_child_filter()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+begin
+    if exists (select from fanout.child_filter f
+                where f.child = new.child and f.attachment = new.attachment and f.digest = new.digest) then
+        return null;
+    end if;
+    return new;
+end
+$function$;

@@ -310,6 +310,7 @@ create table fanout.child_filter (
     digest     text not null,
     PRIMARY KEY (child, attachment, digest)
 );
+CREATE TRIGGER skip_known_child_filter BEFORE INSERT ON fanout.child_filter FOR EACH ROW EXECUTE FUNCTION fanout.skip_known_child_filter();
 
 -- function filter_digest (V18)
 CREATE OR REPLACE FUNCTION fanout.filter_digest(p_declared jsonb)

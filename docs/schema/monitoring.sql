@@ -99,7 +99,7 @@ select k.attachment, k.partition, k.began_at, k.examined,
  where not k.through
 window w as (partition by k.attachment);
 
--- view progress (V5, V9)
+-- view progress (V5, V9, V28)
 -- Where each child stands in each partition.
 -- head:  the position behind the last published record
 -- due:   the position of the first record that is not old enough for a child with a delay; head for all others. Times never fall within
@@ -109,6 +109,8 @@ window w as (partition by k.attachment);
 --        had parked events delivered again since
 -- parked_of_history: what a rebuild has set aside, which is not among the cursor's parked. Counted up to 10,000: it may be all of the history
 -- unfilled, examined: as the view filling has them; 0 where nothing is being filled
+-- The view of V9, with unresolved: the changes that wait for a resolver of documents, counted up to 10,000. They belong to its last
+-- partition, and count towards the age.
 create or replace view fanout.progress as
 select a.no as attachment, a.child, s.no as stream, s.name as stream_name, p.partition, a.delay, a.attached_at, a.needs_rebuild,
        c.step, c.position, c.anchor, c.applied, c.gated, c.skipped, c.filtered, c.parked, c.discarded, c.lost,
@@ -130,7 +132,8 @@ select a.no as attachment, a.child, s.no as stream, s.name as stream_name, p.par
        end as due,
        greatest((select (select pg_catalog.clock_timestamp()) - l.committed_at - a.delay from fanout.log l
                   where l.stream = s.no and l.partition = p.partition and l.position >= c.position
-                  order by l.position limit 1), (select pg_catalog.clock_timestamp()) - f.began_at, '0') as age,
+                  order by l.position limit 1), (select pg_catalog.clock_timestamp()) - f.began_at,
+                (select pg_catalog.clock_timestamp()) - u.since, '0') as age,
        case when c.position > c.anchor then
            greatest(c.advanced_at - a.delay - (select l.committed_at from fanout.log l
                                                 where l.stream = s.no and l.partition = p.partition and l.position = c.position - 1), '0')
@@ -138,7 +141,7 @@ select a.no as attachment, a.child, s.no as stream, s.name as stream_name, p.par
        (select count(*) from (select from fanout.parked_event k
                                where k.attachment = a.no and k.partition = p.partition and k.position >= 4611686018427387904
                                order by k.position limit 10000) k) as parked_of_history,
-       coalesce(f.unfilled, 0) as unfilled, coalesce(f.examined, 0) as examined
+       coalesce(f.unfilled, 0) as unfilled, coalesce(f.examined, 0) as examined, coalesce(u.changes, 0) as unresolved
   from fanout.elements(array(select t from fanout.attachment t where t.detached_at is null)) a
   join fanout.stream s on s.no = a.stream
  cross join lateral (select fanout.span(0, s.partitions)::integer as partition) p
@@ -148,15 +151,19 @@ select a.no as attachment, a.child, s.no as stream, s.name as stream_name, p.par
  cross join lateral (select coalesce((select l.position + 1 from fanout.log l
                                        where l.stream = s.no and l.partition = p.partition
                                        order by l.position desc limit 1), 0) as head) h
+  left join lateral (select * from fanout.document_unresolved(pg_catalog.left(a.child, -9), 10000)
+                      where p.partition = s.partitions - 1 and a.child like '%.resolver'
+                        and s.name = pg_catalog.left(a.child, -9) || '.changes' offset 0) u on true
   left join fanout.filling f on f.attachment = a.no and f.partition = p.partition;
 
--- view lag (V5, V14, V25)
+-- view lag (V5, V14, V25, V28)
 -- The lag of each lane and of each child's partition: how many events it is behind, and how late the oldest of them is. A child with a
 -- delay is behind by what is due; one that is rebuilt also by what is left of its history, which is unfilled.
 -- owner is the node that works on it; null: none.
 -- The view of V5. In a repartitioned stream, parked counts the parked events themselves, up to 10,000 per partition: an event moves to
 -- another partition at a barrier, but its count stays with the cursor that parked it. V9 explains the bounds of the scan.
 -- The view of V14, with the limit that applies to each partition.
+-- The view of V25. A resolver of documents is also behind by its unresolved changes.
 create or replace view fanout.lag as
 select r.resource, r.behind, r.late, r.silence, r.parked, r.lost, n.name as owner, f.failed_at, f.cause as last_error,
        r.unfilled, r.needs_rebuild, t.rate as rate_limit, coalesce(t.throttled and r.behind > 0, false) as throttled
@@ -165,7 +172,7 @@ select r.resource, r.behind, r.late, r.silence, r.parked, r.lost, n.name as owne
                null::bigint as unfilled, null::boolean as needs_rebuild, null::text as child
           from fanout.backlog b
         union all
-        select 'child/' || p.child || '/' || p.partition, p.due - p.position + p.unfilled, coalesce(p.age, '0'), null,
+        select 'child/' || p.child || '/' || p.partition, p.due - p.position + p.unfilled + p.unresolved, coalesce(p.age, '0'), null,
                case when (select s.sealed_sets = '{}' from fanout.stream s where s.no = p.stream) then p.parked + p.parked_of_history
                     else (select count(*) from (select from fanout.parked_event k
                                                  where k.attachment = p.attachment and k.partition = p.partition

@@ -72,7 +72,7 @@ final class SchemaSnapshot {
             case "operator_requests" -> "rebuild";
             case "erasure_recipients" -> "erasure";
             case "views", "problems", "table_sizes" -> "monitoring";
-            default -> name.replace('_', '-');
+            default -> name.startsWith("document_") ? "documents" : name.replace('_', '-');
         };
     }
 
