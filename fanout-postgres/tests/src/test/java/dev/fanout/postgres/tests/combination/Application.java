@@ -13,6 +13,7 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
 import dev.fanout.Upcaster;
+import dev.fanout.documents.DocumentStream;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.rollup.Contribution;
 import dev.fanout.postgres.rollup.Rollup;
@@ -65,6 +66,8 @@ final class Application implements AutoCloseable {
             TOTALS, event -> Contribution.to(Primary.region(event.entity()), DerivedStore.amountOf(event)));
 
     final LocalCache cache = new LocalCache();
+
+    final Catalog catalog = new Catalog();
 
     final HistoryPolicy history;
 
@@ -158,8 +161,10 @@ final class Application implements AutoCloseable {
             addUpcasters(builder, "order");
             addUpcasters(builder, "customer");
         }
+        DocumentStream documents = catalog.declare(builder);
         Fanout<Connection> node = builder.build();
         nodes.add(node);
+        documents.open(node);
         instances
                 .keySet()
                 .forEach(key -> node.queue(QUEUE)

@@ -90,6 +90,7 @@ final class Scenario implements AutoCloseable {
 
     void run() throws Exception {
         trace.add("history " + application.history);
+        Catalog.createTables(database);
         application.startRelease();
         if (rateLimited) {
             Rates.limit(fanout(), application.renamedChild());
@@ -114,6 +115,7 @@ final class Scenario implements AutoCloseable {
         if (rateLimited) {
             Rates.assertKept(fanout(), application.renamedChild());
         }
+        application.catalog.assertCopied(database);
         trace.add("auditing");
         long pass = fanout().audits().run(Application.AUDITED);
         await("audit")
@@ -152,6 +154,7 @@ final class Scenario implements AutoCloseable {
     }
 
     private void write() throws Exception {
+        application.catalog.write(fanout());
         for (int i = random.nextInt(12); i > 0; i--) {
             EntityRef entity = pick(Primary.ENTITIES);
             if (random.nextInt(4) == 0) {
@@ -171,7 +174,7 @@ final class Scenario implements AutoCloseable {
             case FINISH_ROLLOUT -> run(application::finishRollout);
             case REPARTITION ->
                 repartition(
-                        pick(List.of(Application.STREAM, Application.STREAM, Application.CHILD_STREAM)),
+                        pick(List.of(Application.STREAM, Application.STREAM, Application.CHILD_STREAM, Catalog.STREAM)),
                         1 + random.nextInt(4));
             case REBUILD_IN_PLACE -> rebuild(pick(projections()), Rebuilds.Option.INCOMPLETE);
             case REBUILD_BESIDE ->
@@ -197,7 +200,7 @@ final class Scenario implements AutoCloseable {
 
     private List<String> projections() {
         List<String> names = new ArrayList<>(application.stores.keySet());
-        names.add(Application.TOTALS);
+        names.addAll(List.of(Application.TOTALS, Catalog.CHILD));
         return names;
     }
 
@@ -244,7 +247,7 @@ final class Scenario implements AutoCloseable {
 
     /** A rebuild under a window lacks the entities whose events have all expired. */
     private void allowExpiredWrites(String child) {
-        if (application.history.window().isEmpty() || lastExpiredWrite == 0) {
+        if (application.history.window().isEmpty() || lastExpiredWrite == 0 || child.equals(Catalog.CHILD)) {
             return;
         }
         DerivedStore store = application.stores.get(child);
