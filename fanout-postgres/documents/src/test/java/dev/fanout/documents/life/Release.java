@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.life;
+
+import dev.fanout.documents.Documents;
+
+/** One version of the application's definition of documents. */
+record Release(Variant variant, String nameColumn) {
+
+    static final Release FIRST = new Release(Variant.ORIGINAL, "name");
+
+    enum Variant {
+        ORIGINAL,
+        ONE_MORE_COLUMN,
+        ONE_TABLE_LESS,
+        LOOKUP_IN_UPPER_CASE,
+        /** Returns only a few documents. */
+        WRONG_FILTER
+    }
+
+    Release with(Variant other) {
+        return new Release(other, nameColumn);
+    }
+
+    String query() {
+        return """
+                select p.id, jsonb_build_object('name', p.%s, 'brand', label(b.name), 'price', p.price, 'grams', p.grams,
+                           'condition', p.condition, 'box', p.box, 'stars', r.stars, 'note', %s, 'stock', %s) as document
+                  from product p left join brand b on b.id = p.brand_id left join rating r on r.product_id = p.id
+                 where %s
+                """.formatted(
+                nameColumn,
+                variant == Variant.ONE_MORE_COLUMN ? "p.note" : "null",
+                variant == Variant.ONE_TABLE_LESS ? "null" : "(select sum(amount) from stock where product_id = p.id)",
+                variant == Variant.WRONG_FILTER ? "p.id < 4" : "p.weight > 0");
+    }
+
+    Documents documents() {
+        String select = variant == Variant.LOOKUP_IN_UPPER_CASE ? "SELECT" : "select";
+        Documents documents = Documents.of("product")
+                .query(query())
+                .table("product", "id")
+                .table("review", "product_id")
+                .table("brand", "id", select + " id from product where brand_id = any(?)")
+                .pageSize(60)
+                .stream(stream -> stream.partitions(2));
+        return variant == Variant.ONE_TABLE_LESS ? documents : documents.table("stock", "product_id");
+    }
+
+    @Override
+    public String toString() {
+        return variant + " " + nameColumn;
+    }
+}
