@@ -17,15 +17,23 @@ class RebuildAfterRestoreTest {
     void a_restore_marks_external_stores_but_not_the_children_that_produce_documents(TestDatabase database) {
         Node.reset(database);
         Shop.create(database, 3);
-        Documents definition = Shop.documents().events("prices", event -> List.of(event.entity().id()));
-        try (Node node = new Node(database.pool(6), definition, builder -> builder.stream("prices", s -> s.entities("price"))
-                .child("product.search", c -> c.of(definition.name()).projection(event -> Outcome.applied())))) {
+        Documents definition = Shop.documents()
+                .events("prices", event -> List.of(event.entity().id()));
+        try (Node node = new Node(
+                database.pool(6),
+                definition,
+                builder -> builder.stream("prices", s -> s.entities("price"))
+                        .child(
+                                "product.search",
+                                c -> c.of(definition.name()).projection(event -> Outcome.applied())))) {
             node.applied();
 
             node.fanout.restored();
 
-            assertThat(node.fanout.children().list()).filteredOn(Children.Child::needsRebuild)
-                    .extracting(Children.Child::name).containsExactly("product.search");
+            assertThat(node.fanout.children().list())
+                    .filteredOn(Children.Child::needsRebuild)
+                    .extracting(Children.Child::name)
+                    .containsExactly("product.search");
         }
     }
 }

@@ -36,6 +36,9 @@ public final class DefinitionMonitor {
     private volatile List<Status.Problem> problems = List.of();
     private volatile long checkedAt = System.nanoTime() - RECENT.toNanos();
 
+    /** The problems that the engine has read last. It clears those itself, and would not report one again that is deleted. */
+    private volatile List<Status.Problem> reported = List.of();
+
     /** The probe of the last check, if that check changed nothing. */
     private volatile @Nullable Probe checked;
 
@@ -72,7 +75,9 @@ public final class DefinitionMonitor {
     }
 
     public List<Status.Problem> problems() {
-        return problems;
+        List<Status.Problem> current = problems;
+        reported = current;
+        return current;
     }
 
     /** Checks now, so that a waiting caller finds the backfill or a repair among the refreshes. */
@@ -157,6 +162,7 @@ public final class DefinitionMonitor {
                 context.definition().resolvingChildren());
         schedule(tx);
         List<Status.Problem> found = readProblems(tx);
+        clearInheritedProblems(tx, found);
         Probe after = Probe.read(context, plan, tx);
         if (!after.stamp().equals(plan.snapshot().stamp())) {
             tx.rollback(start);
@@ -190,6 +196,12 @@ public final class DefinitionMonitor {
                         row.getString(3),
                         row.getString(4)),
                 context.name());
+    }
+
+    private void clearInheritedProblems(Connection tx, List<Status.Problem> found) throws SQLException {
+        List<Status.Problem> kept = new ArrayList<>(found);
+        kept.addAll(reported);
+        Sql.run(tx, sql.get("clear-inherited-problems"), context.name(), each(kept, Status.Problem::kind));
     }
 
     private Status.Problem invalid(String why) {

@@ -1,0 +1,7 @@
+-- Removes problems from the status that another node has reported and that no longer exist. Otherwise an error would outlast
+-- the deploy that remedies it, until the report expires. The kinds are listed because applications report problems too.
+-- Parameters: 1 definition · 2 kinds to keep
+delete from ${schema}.problem
+ where subject = ? and kind <> all (?::text[])
+   and kind in ('document_backlog', 'document_definition', 'document_deletions', 'document_failed', 'document_function',
+                'document_lookup', 'document_query', 'document_refresh', 'document_trigger')
