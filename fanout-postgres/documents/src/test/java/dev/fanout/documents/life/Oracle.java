@@ -81,13 +81,12 @@ final class Oracle {
     /** Waits until the status reports a fault that fanout cannot repair by itself. */
     void awaitError(String pattern) throws SQLException {
         Remedy expected = new Remedy(pattern, () -> {});
-        await("an error that matches " + pattern).until(() -> {
-            Applied result = awaitApplied();
-            if (result == Applied.APPLIED) {
-                assertEqual();
-            }
-            return errors(result).stream().anyMatch(expected::fits);
-        });
+        Applied result = await("an answer").until(this::awaitApplied, answer -> answer != Applied.TIMED_OUT);
+        if (result == Applied.APPLIED) {
+            assertEqual();
+        }
+        await("an error that matches " + pattern)
+                .until(() -> errors(result).stream().anyMatch(expected::fits));
         assertNotEmptied();
     }
 
