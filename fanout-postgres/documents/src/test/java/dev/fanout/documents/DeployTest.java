@@ -3,12 +3,14 @@ package dev.fanout.documents;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.Applied;
 import dev.fanout.Children;
 import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -82,6 +84,24 @@ class DeployTest {
             } finally {
                 database.execute("drop function postpone cascade");
             }
+        }
+    }
+
+    @Test
+    void a_killed_node_of_another_version_does_not_end_the_wait_for_the_refresh() {
+        try (Node node = new Node(database.pool(4), items(QUERY, LOOKUP)).settled()) {
+            // What a killed node of the previous version leaves behind once its leases have been taken over.
+            database.execute("""
+                    create temporary table killed as select * from fanout.node;
+                    update killed set id = id + 100, name = 'killed', children = '{item.resolver}';
+                    insert into fanout.node overriding system value select * from killed;
+                    update fanout.document_definition
+                       set nodes = nodes || (select jsonb_build_object(id, 'previous') from killed), changed_at = 'infinity';
+                    insert into fanout.document_job (definition, reason) values ('item', 'definition');
+                    """);
+
+            assertThat(node.documents.awaitApplied("store", Duration.ofSeconds(2)))
+                    .isEqualTo(Applied.TIMED_OUT);
         }
     }
 

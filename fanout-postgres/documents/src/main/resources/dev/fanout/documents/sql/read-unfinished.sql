@@ -1,6 +1,7 @@
 -- Returns the database's time, and when the oldest refresh that can proceed and the oldest that needs an operator were requested, all
 -- in microseconds. Leaves out the retries of failing documents, and a refresh that waits for the end of a deploy while several
 -- versions of the definition are alive. A node of an earlier release records no declaration, and counts as another version.
+-- A killed node stays registered for a while, so only a node that still owns a child's partition counts as alive.
 -- Parameters: 1 definition · 2 whether the backfill counts · 3 seconds for which that refresh waits · 4 the caller's declaration
 select (extract(epoch from clock_timestamp()) * 1000000)::bigint,
        coalesce((extract(epoch from min(requested_at) filter (where state <> 'held' and error is null)) * 1000000)::bigint,
@@ -14,4 +15,5 @@ select (extract(epoch from clock_timestamp()) * 1000000)::bigint,
                           join ${schema}.node n on d.name || '.resolver' = any (n.children)
                          where d.name = r.definition and r.refresh > d.migration_job
                            and d.changed_at > clock_timestamp() - make_interval(secs => ?)
+                           and exists (select from ${schema}.lease l where l.node = n.id and l.resource ^@ 'child/')
                            and (n.schema_version < 31 or d.nodes ->> n.id::text <> ?)))
