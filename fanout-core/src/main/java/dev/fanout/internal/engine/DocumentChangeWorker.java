@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.engine;
 
+import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.cursor.CursorContext;
+import dev.fanout.internal.cursor.CursorReporter;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.runtime.FailureText;
+import dev.fanout.internal.runtime.HangListener;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
@@ -42,6 +45,7 @@ final class DocumentChangeWorker implements Worker {
     private final CursorContext context;
     private final Runnable signal;
     private final Backoff backoff;
+    private final HangListener hangListener;
     private final AtomicBoolean expected = new AtomicBoolean();
 
     private long dueAt;
@@ -65,6 +69,13 @@ final class DocumentChangeWorker implements Worker {
         this.context = context;
         this.signal = signal;
         this.backoff = new Backoff(context.platform(), Duration.ofMillis(100), Duration.ofSeconds(5));
+        this.hangListener = new CursorReporter(
+                child.attachment(),
+                child.partition().partition(),
+                context.listener(),
+                context.waiterRegistry(),
+                context.failureBuffer(),
+                context.unknownEventHandler());
         this.dueAt = now();
         this.busyUntil = dueAt;
     }
@@ -84,7 +95,7 @@ final class DocumentChangeWorker implements Worker {
 
     @Override
     public NextStep step() throws Exception {
-        if (!context.leaseGuard().holds(lease)) {
+        if (!holdsLease()) {
             return cursor.step();
         }
         boolean due = now() - dueAt >= 0 || (failures == 0 && expected.get());
@@ -97,9 +108,8 @@ final class DocumentChangeWorker implements Worker {
 
     private void poll() {
         boolean announced = expected.getAndSet(false);
-        if (!announced && changes != null && !changes.exist(resolver.definition())) {
-            failures = 0;
-            schedule(2 * pause);
+        // The lease can end during the probe. The poll then stays due.
+        if (!announced && !(probe() && holdsLease())) {
             return;
         }
         boolean busy = now() - busyUntil < 0;
@@ -120,16 +130,41 @@ final class DocumentChangeWorker implements Worker {
         }
     }
 
+    /** Returns whether changes may exist, and otherwise schedules the next poll. The runner reports an outage. */
+    private boolean probe() {
+        try {
+            if (changes == null || changes.exist(resolver.definition())) {
+                return true;
+            }
+            failures = 0;
+            schedule(2 * pause);
+        } catch (StoreUnavailableException outage) {
+            throw outage;
+        } catch (RuntimeException failure) {
+            backOff(failure);
+        }
+        return false;
+    }
+
     private Batch resolve(boolean busy) {
-        try (CallWatchdog watchdog =
-                CallWatchdog.unreported(context.platform(), context.settings().handlerTimeout())) {
+        try (CallWatchdog watchdog = new CallWatchdog(
+                context.platform(), context.settings().handlerTimeout(), () -> CallWatchdog.FOREVER, hangListener)) {
             watchdog.begin();
             try {
-                return resolver.resolveBatch(busy);
-            } finally {
+                Batch batch = resolver.resolveBatch(busy);
                 watchdog.end();
+                return batch;
+            } catch (Throwable failure) {
+                if (watchdog.end()) {
+                    throw watchdog.timeoutException(failure);
+                }
+                throw failure;
             }
         }
+    }
+
+    private boolean holdsLease() {
+        return context.leaseGuard().holds(lease);
     }
 
     private void schedule(long nanos) {

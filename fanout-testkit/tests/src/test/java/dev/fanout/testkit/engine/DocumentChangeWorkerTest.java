@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.Event;
+import dev.fanout.Fanout;
+import dev.fanout.FanoutListener;
+import dev.fanout.HandlerTimeoutException;
+import dev.fanout.Outcome;
+import dev.fanout.Projection;
+import dev.fanout.Settings;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.DocumentChanges;
+import dev.fanout.testkit.memory.MemoryDatabase;
+import dev.fanout.testkit.memory.MemoryTransaction;
+import dev.fanout.testkit.spi.VirtualPlatform;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class DocumentChangeWorkerTest {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    private final VirtualPlatform time = VirtualPlatform.seeded(1);
+    private final List<Throwable> failures = new ArrayList<>();
+    private final List<Duration> hangs = new ArrayList<>();
+    private BooleanSupplier probe = () -> false;
+    private Runnable batch = () -> {};
+    private Fanout<MemoryTransaction> fanout;
+
+    @BeforeEach
+    void start() {
+        ScriptedResolver resolver = new ScriptedResolver();
+        fanout = Fanout.builder(storeWith(resolver))
+                .settings(Settings.defaults().handlerTimeout(TIMEOUT).pollInterval(Duration.ofSeconds(1)))
+                .listener(new FanoutListener() {
+                    @Override
+                    public void failed(String child, int partition, int attempts, Throwable cause, Duration pause) {
+                        failures.add(cause);
+                    }
+
+                    @Override
+                    public void hanging(String child, int partition, Duration elapsed) {
+                        hangs.add(elapsed);
+                    }
+                })
+                .stream("changes", stream -> stream.entities("change").partitions(1))
+                .child("resolver", child -> child.of("changes").projection(resolver))
+                .build();
+        fanout.start();
+        time.pass(TIMEOUT);
+    }
+
+    @SuppressWarnings("unchecked")
+    private Store<MemoryTransaction> storeWith(DocumentChanges changes) {
+        Store<MemoryTransaction> store = MemoryDatabase.create().connect(time);
+        return (Store<MemoryTransaction>) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {Store.class},
+                (proxy, method, arguments) -> arguments != null && arguments[0] == DocumentChanges.class
+                        ? Optional.of(changes)
+                        : method.invoke(store, arguments));
+    }
+
+    @AfterEach
+    void close() {
+        fanout.close();
+    }
+
+    @Test
+    void no_batch_starts_if_the_lease_ends_during_the_probe() {
+        List<String> calls = new ArrayList<>();
+        batch = () -> calls.add("batch");
+        probe = () -> {
+            calls.add("probe");
+            fanout.children().pause("resolver");
+            time.pass(TIMEOUT);
+            return true;
+        };
+        time.pass(TIMEOUT);
+
+        assertThat(calls).containsExactly("probe");
+    }
+
+    @Test
+    void a_failing_probe_counts_as_a_failure_of_the_child_and_backs_off() {
+        RuntimeException denied = new IllegalStateException("permission denied");
+        probe = () -> {
+            throw denied;
+        };
+        time.pass(TIMEOUT);
+
+        assertThat(failures).containsOnly(denied).hasSizeBetween(2, 20);
+    }
+
+    @Test
+    void a_batch_that_ignores_its_interrupt_is_reported_as_hanging_and_then_as_timed_out() {
+        probe = () -> true;
+        batch = () -> {
+            probe = () -> false;
+            time.passUntil(Thread::interrupted, TIMEOUT.multipliedBy(2));
+            time.pass(TIMEOUT.multipliedBy(2));
+            throw new IllegalStateException("cancelled");
+        };
+        time.pass(TIMEOUT);
+
+        assertThat(hangs).hasSize(1);
+        assertThat(failures).singleElement().isInstanceOf(HandlerTimeoutException.class);
+    }
+
+    private final class ScriptedResolver implements Projection, DocumentChanges, DocumentChanges.Resolver {
+        @Override
+        public Outcome apply(Event event) {
+            return Outcome.applied();
+        }
+
+        @Override
+        public boolean exist(String definition) {
+            return probe.getAsBoolean();
+        }
+
+        @Override
+        public boolean collapse() {
+            return false;
+        }
+
+        @Override
+        public String definition() {
+            return "products";
+        }
+
+        @Override
+        public Batch resolveBatch(boolean muteWriters) {
+            batch.run();
+            return Batch.EMPTY;
+        }
+    }
+}
