@@ -51,6 +51,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** The change table of documents. */
+    @Nested
+    class ChangingDocuments extends DocumentChangeContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** The queries of subscriptions. */
     @Nested
     class Subscribing extends LogHeadContract<T> {

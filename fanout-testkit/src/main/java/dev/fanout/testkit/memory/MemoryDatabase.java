@@ -12,6 +12,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -59,6 +60,7 @@ public final class MemoryDatabase {
     final QueueTable queues = new QueueTable(undoLog);
     final ClaimTable claims = new ClaimTable(undoLog, queues);
     final RebuildTable rebuilds = new RebuildTable(undoLog);
+    final Map<String, List<MemoryDocumentChanges.ChangeRow>> documentChanges = new HashMap<>();
     final ApplicationTable rows = new ApplicationTable(undoLog);
     final NotificationBus wakes = new NotificationBus();
     private Supplier<CommitFate> fates = () -> CommitFate.ANSWERED;

@@ -3,6 +3,7 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.WakeMode;
 import dev.fanout.spi.Wakes;
+import dev.fanout.spi.internal.DocumentChanges;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -96,6 +97,14 @@ final class NotificationBus {
 
     boolean needsWake(int lane, WakeMode mode) {
         return mode == WakeMode.ALWAYS || (mode == WakeMode.ADAPTIVE && !isLocked(lane));
+    }
+
+    void documentsChanged(String definition) {
+        enqueue(null, listener -> {
+            if (listener instanceof DocumentChanges.Listener documents) {
+                documents.documentsChanged(definition);
+            }
+        });
     }
 
     void requested() {

@@ -31,6 +31,7 @@ interface FeatureWorkload {
                 case ERASURES -> workloads.add(new ErasureWorkload(context));
                 case FILTER_ROLLOUTS -> workloads.add(new FilterRolloutWorkload(context));
                 case DELAY_ROLLOUTS -> workloads.add(new DelayRolloutWorkload(context));
+                case DOCUMENT_CHANGES -> workloads.add(new DocumentChangeWorkload(context));
                 default -> {}
             }
         }
@@ -48,6 +49,11 @@ interface FeatureWorkload {
     /** Changes a new node's declaration of a child. */
     default ChildSpec<MemoryTransaction> child(Node node, Child child, ChildSpec<MemoryTransaction> spec) {
         return spec;
+    }
+
+    /** Replaces a new node's projection for a child. */
+    default SimulatedChild projection(Node node, Child child, SimulatedChild projection) {
+        return projection;
     }
 
     /** Observes the appends of a transaction that the {@link Application} has committed. */

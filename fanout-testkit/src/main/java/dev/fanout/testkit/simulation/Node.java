@@ -81,6 +81,9 @@ final class Node {
 
     private ChildSpec<MemoryTransaction> spec(Child child, ChildSpec<MemoryTransaction> named) {
         SimulatedChild simulated = new SimulatedChild(context, process, recordingStore, child, 0);
+        for (FeatureWorkload workload : context.workloads()) {
+            simulated = workload.projection(this, child, simulated);
+        }
         ChildSpec<MemoryTransaction> spec = named.of(child.stream()).delay(child.delay());
         spec = switch (child.kind()) {
             case PLAIN -> spec.projection(simulated);
@@ -136,6 +139,10 @@ final class Node {
     /** Sets what to run when the store has accepted this node's declaration. */
     void onOpened(Runnable action) {
         recordingStore.onOpened = action;
+    }
+
+    RecordingStore recordingStore() {
+        return recordingStore;
     }
 
     VirtualProcess process() {

@@ -135,6 +135,9 @@ public record Options(
         if (all.contains(Use.DELAY_ROLLOUTS) && !has(Fault.RETENTION)) {
             needed.add(Child.REDELAYED.name());
         }
+        if (all.contains(Use.DOCUMENT_CHANGES)) {
+            needed.add(DocumentChangeWorkload.CHILD);
+        }
         if (all.contains(Use.TOTALS)) {
             needed.add(Child.TOTALS.name());
         }

@@ -82,6 +82,14 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
                         attachment, layout.stream(stream).orElseThrow().partition(entity, set)));
     }
 
+    /** Returns the latest lease that this node took on each partition of a child. */
+    List<Lease> takenLeases(String child) {
+        return ownerships.values().stream()
+                .map(Ownership::lease)
+                .filter(lease -> lease.resource().startsWith("child/" + child + "/"))
+                .toList();
+    }
+
     /** Notifies the model that attachments may have changed. */
     void changed() {
         model.changed(store, store.leases().survey().layout());

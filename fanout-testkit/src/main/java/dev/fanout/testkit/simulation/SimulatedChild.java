@@ -20,8 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A child's projection on a node. Reports each call to the model and returns outcomes according to the enabled faults.
  */
-final class SimulatedChild
-        implements Projection, TransactionalProjection<MemoryTransaction>, Inspectable<SimulatedChild> {
+class SimulatedChild implements Projection, TransactionalProjection<MemoryTransaction>, Inspectable<SimulatedChild> {
 
     private final SimulationContext context;
     private final VirtualProcess process;

@@ -33,6 +33,7 @@ record UnreliableCalls(Object target, Connection connection) implements Invocati
             "earlier",
             "event",
             "events",
+            "exist",
             "frontier",
             "functions",
             "gate",

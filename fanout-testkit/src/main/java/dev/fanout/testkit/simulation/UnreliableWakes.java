@@ -2,6 +2,7 @@
 package dev.fanout.testkit.simulation;
 
 import dev.fanout.spi.Wakes;
+import dev.fanout.spi.internal.DocumentChanges;
 import dev.fanout.testkit.memory.MemoryStore;
 import java.time.Duration;
 import java.util.OptionalLong;
@@ -78,7 +79,7 @@ final class UnreliableWakes implements Wakes {
         store.reconnect();
     }
 
-    private final class UnreliableListener implements Hearer {
+    private final class UnreliableListener implements Hearer, DocumentChanges.Listener {
         private final Hearer delegate;
 
         UnreliableListener(Hearer delegate) {
@@ -121,6 +122,13 @@ final class UnreliableWakes implements Wakes {
                 process.schedule(context.randomDuration(Duration.ofSeconds(2)), () -> deliver(delegate::released));
             } else {
                 deliver(delegate::released);
+            }
+        }
+
+        @Override
+        public void documentsChanged(String definition) {
+            if (delegate instanceof DocumentChanges.Listener documents) {
+                deliver(() -> documents.documentsChanged(definition));
             }
         }
 

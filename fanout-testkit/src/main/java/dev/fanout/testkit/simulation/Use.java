@@ -32,5 +32,7 @@ public enum Use {
     /** Releases with different filters for the same child run at the same time. */
     FILTER_ROLLOUTS,
     /** Releases with different delays for the same child run at the same time. */
-    DELAY_ROLLOUTS
+    DELAY_ROLLOUTS,
+    /** A child also resolves the change table of documents. */
+    DOCUMENT_CHANGES
 }

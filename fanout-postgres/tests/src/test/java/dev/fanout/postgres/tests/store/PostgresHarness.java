@@ -5,11 +5,13 @@ import dev.fanout.postgres.PostgresStore;
 import dev.fanout.spi.Store;
 import dev.fanout.testkit.TestDatabase;
 import dev.fanout.testkit.contract.Harness;
+import dev.fanout.testkit.internal.DocumentChangeRows;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -19,7 +21,7 @@ import javax.sql.DataSource;
  * The class's database, emptied for one test of the contract, with as many nodes on it as the test wants, each with a pool of
  * two. The pools outlast the test: a new session takes longer to plan the store's statements than a test takes.
  */
-final class PostgresHarness implements Harness<Connection> {
+final class PostgresHarness implements Harness<Connection>, DocumentChangeRows {
 
     /**
      * Makes it as it was migrated, in milliseconds, where a new database for each test would take a tenth of a second. The session
@@ -128,6 +130,19 @@ final class PostgresHarness implements Harness<Connection> {
     public Optional<String> get(String key) {
         return database.column("select value from public.host where key = ?", key).stream()
                 .findFirst();
+    }
+
+    @Override
+    public void insertChange(String definition, String dependency, Duration age) {
+        database.column(
+                "insert into fanout.document_change (definition, dependency, keys, written_at)"
+                        + " values (?, ?, '{1}', clock_timestamp() - ?::interval) returning dependency",
+                definition, dependency, age.toString());
+    }
+
+    @Override
+    public List<String> takeChanges(String definition, int limit) {
+        return database.column("select dependency from fanout.document_take_changes(?, ?)", definition, limit);
     }
 
     @Override

@@ -129,6 +129,12 @@ enum BrokenEngine {
             "tombstoneRouter.bypassesFilter(record, filter)",
             "false"),
 
+    CHANGES_RESOLVED_WITHOUT_LEASE(
+            "a node resolves changes of documents after its lease has expired",
+            "dev.fanout.internal.engine.DocumentChangeWorker",
+            "context.leaseGuard().holds(lease)",
+            "true"),
+
     REBUILD_AHEAD_OF_CURSOR(
             "a rebuild replays events that the cursor has yet to deliver",
             "dev.fanout.internal.rebuild.ResumableHistoryLogAdapter",

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.simulation;
+
+import dev.fanout.spi.internal.DocumentChanges;
+import dev.fanout.spi.internal.DocumentChanges.Batch;
+import dev.fanout.testkit.internal.DocumentChangeRows;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The workload of {@link Use#DOCUMENT_CHANGES}. One child must resolve every committed change, and start no batch after
+ * its lease has expired. Nodes learn of a pause asynchronously, so the workload checks pausing after the faults.
+ */
+final class DocumentChangeWorkload implements FeatureWorkload {
+    static final String CHILD = "search";
+
+    private static final String DEFINITION = "products";
+    private static final int BATCH_SIZE = 2;
+
+    private final SimulationContext context;
+    private final Set<String> unresolved = new LinkedHashSet<>();
+    private @Nullable Node writer;
+    private int written;
+
+    DocumentChangeWorkload(SimulationContext context) {
+        this.context = context;
+    }
+
+    @Override
+    public SimulatedChild projection(Node node, Child child, SimulatedChild projection) {
+        return child.name().equals(CHILD) ? new ModelResolver(node, child) : projection;
+    }
+
+    @Override
+    public void start(Cluster cluster) {
+        writer = cluster.appendOnlyNode();
+        context.schedule(context.randomDuration(Duration.ofSeconds(3)), () -> {
+            if (context.isInjectingFaults()) {
+                context.tryRequest(this::commitChanges);
+                start(cluster);
+            }
+        });
+    }
+
+    private void commitChanges() {
+        for (int left = context.random().nextInt(2 * BATCH_SIZE); left >= 0; left--) {
+            String change = "change " + written++;
+            rows(Objects.requireNonNull(writer)).insertChange(DEFINITION, change, Duration.ZERO);
+            unresolved.add(change);
+        }
+    }
+
+    private static DocumentChangeRows rows(Node node) {
+        return node.store().extension(DocumentChangeRows.class).orElseThrow();
+    }
+
+    /** Nodes that poll hourly need a notification. The others must find the remaining changes without one. */
+    @Override
+    public void stop() {
+        if (context.options().patient()) {
+            commitChanges();
+        }
+    }
+
+    @Override
+    public Optional<String> unfinished() {
+        return unresolved.stream().findFirst().map(change -> change + " of documents is unresolved");
+    }
+
+    @Override
+    public void check() {
+        var children = Objects.requireNonNull(writer).fanout().children();
+        children.pause(CHILD);
+        context.advance(Duration.ofSeconds(2));
+        commitChanges();
+        int committed = unresolved.size();
+        if (context.advanceUntil(() -> unresolved.size() < committed, Duration.ofSeconds(2))) {
+            context.violated(Invariant.SILENCE, CHILD + " resolved changes of documents while paused");
+        }
+        children.resume(CHILD);
+        context.advanceUntil(unresolved::isEmpty, Duration.ofMinutes(2));
+        unfinished().ifPresent(work -> context.violated(Invariant.CONVERGENCE, "after a resume, " + work));
+    }
+
+    private final class ModelResolver extends SimulatedChild implements DocumentChanges.Resolver {
+        private final Node node;
+
+        ModelResolver(Node node, Child child) {
+            super(context, node.process(), node.recordingStore(), child, 0);
+            this.node = node;
+        }
+
+        @Override
+        public String definition() {
+            return DEFINITION;
+        }
+
+        @Override
+        public Batch resolveBatch(boolean muteWriters) {
+            if (!node.process().isKilled()
+                    && node.recordingStore().takenLeases(CHILD).stream()
+                            .noneMatch(lease -> context.model().leaseModel.isAlive(lease.node(), context.now() + 1))) {
+                context.violated(Invariant.SILENCE, node + " resolves changes of documents without a lease");
+            }
+            if (context.injects(Fault.STALLS, 0.05)) {
+                node.process()
+                        .stall(context.randomDuration(context.options().lease().multipliedBy(2)));
+            }
+            if (context.injects(Fault.FAILING_CHILDREN, 0.1)) {
+                throw new IllegalStateException("simulated transient failure");
+            }
+            return node.connection().write(this::takeBatch);
+        }
+
+        private Batch takeBatch() {
+            List<String> taken = rows(node).takeChanges(DEFINITION, BATCH_SIZE);
+            taken.forEach(unresolved::remove);
+            if (taken.isEmpty()) {
+                return Batch.EMPTY;
+            }
+            return taken.size() == BATCH_SIZE ? Batch.FULL : Batch.LAST;
+        }
+    }
+}
