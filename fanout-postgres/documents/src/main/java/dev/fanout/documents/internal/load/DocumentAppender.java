@@ -5,7 +5,7 @@ import dev.fanout.Append;
 import dev.fanout.Codec;
 import dev.fanout.EntityRef;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
-import dev.fanout.spi.internal.DirectAppends;
+import dev.fanout.spi.internal.engine.DirectAppends;
 import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.Collections;

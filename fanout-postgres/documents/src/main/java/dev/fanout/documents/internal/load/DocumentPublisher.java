@@ -7,7 +7,7 @@ import dev.fanout.documents.internal.load.DocumentReader.Loaded;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.sql.Keys;
 import dev.fanout.documents.internal.sql.Sql;
-import dev.fanout.spi.internal.DirectAppends;
+import dev.fanout.spi.internal.engine.DirectAppends;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
