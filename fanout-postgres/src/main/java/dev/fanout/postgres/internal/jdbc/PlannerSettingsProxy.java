@@ -24,7 +24,8 @@ final class PlannerSettingsProxy {
 
     /** The exempt statements call functions that apply their own settings. */
     private static final Pattern PLANNED = Pattern.compile(
-            "/\\* fanout (?!probe-outbox |publish-few |begin-publication )[a-z-]+ \\*/ (select|with|insert|update|delete)\\b");
+            "/\\* fanout (?!(?:probe-outbox|probe-document-changes|poll-timers|publish-few|begin-publication) )"
+                    + "[a-z-]+ \\*/ (select|with|insert|update|delete)\\b");
 
     private static final String OWN_SETTINGS = "set_config('jit'";
 
