@@ -17,6 +17,8 @@
     <maven.install.skip>false</maven.install.skip>
     <maven.deploy.skip>false</maven.deploy.skip>
     <automatic.module.name>dev.fanout.documents</automatic.module.name>
+    <!-- The tests mostly wait. -->
+    <forkCount>3</forkCount>
   </properties>
 
   <dependencies>
