@@ -212,6 +212,7 @@ class ArchitectureTest {
             "sql",
             "definition",
             "capture",
+            "derive",
             "analysis",
             "runtime",
             "load",

@@ -5,6 +5,7 @@ import dev.fanout.FanoutException;
 import dev.fanout.documents.internal.capture.InstalledTrigger;
 import dev.fanout.documents.internal.capture.TableColumns;
 import dev.fanout.documents.internal.capture.TriggerScript;
+import dev.fanout.documents.internal.derive.QueryTree;
 import dev.fanout.documents.internal.sql.Column;
 import dev.fanout.documents.internal.sql.DriverModes;
 import dev.fanout.documents.internal.sql.Keys;

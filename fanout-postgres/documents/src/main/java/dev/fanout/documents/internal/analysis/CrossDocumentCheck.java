@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.analysis;
 
+import dev.fanout.documents.internal.derive.QueryTree;
 import dev.fanout.documents.internal.sql.Column;
 import java.sql.SQLException;
 import java.util.ArrayList;

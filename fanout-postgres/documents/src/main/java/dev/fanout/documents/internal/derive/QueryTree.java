@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.documents.internal.analysis;
+package dev.fanout.documents.internal.derive;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -11,7 +11,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** A node of a parsed query as PostgreSQL stores it ({@code pg_node_tree}). An absent field reads as empty. */
-final class QueryTree {
+public final class QueryTree {
 
     private static final Pattern TOKEN = Pattern.compile("(?s)[(){}]|(?:[^ \\n\\t(){}\\\\]++|\\\\.)++");
 
@@ -24,7 +24,7 @@ final class QueryTree {
     }
 
     /** Returns the first node of a text. */
-    static QueryTree parse(String text) {
+    public static QueryTree parse(String text) {
         Deque<String> tokens = new ArrayDeque<>();
         for (Matcher token = TOKEN.matcher(text); token.find(); ) {
             tokens.add(token.group());
@@ -63,32 +63,32 @@ final class QueryTree {
         return first;
     }
 
-    boolean is(String name) {
+    public boolean is(String name) {
         return type.equals(name);
     }
 
-    String text(String field) {
+    public String text(String field) {
         return texts.getOrDefault(field, "");
     }
 
-    int number(String field) {
+    public int number(String field) {
         return texts.containsKey(field) ? Integer.parseInt(text(field)) : 0;
     }
 
-    boolean flag(String field) {
+    public boolean flag(String field) {
         return text(field).equals("true");
     }
 
-    List<QueryTree> nodes(String field) {
+    public List<QueryTree> nodes(String field) {
         return nodes.getOrDefault(field, List.of());
     }
 
-    List<QueryTree> children() {
+    public List<QueryTree> children() {
         return nodes.values().stream().flatMap(List::stream).toList();
     }
 
     /** Returns the nodes of a type, from this one down. Does not look into subqueries. */
-    List<QueryTree> find(String name) {
+    public List<QueryTree> find(String name) {
         List<QueryTree> found = new ArrayList<>();
         if (is(name)) {
             found.add(this);
