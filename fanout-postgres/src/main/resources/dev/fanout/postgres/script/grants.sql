@@ -82,7 +82,8 @@ grant select on ${schema}.document_status, ${schema}.document_refreshes, ${schem
    to ${roles}_reader;
 grant select on ${schema}.document_definition, ${schema}.document_id to ${roles}_appender;
 grant insert on ${schema}.document_missed to ${roles}_appender;
-grant select on ${schema}.document_orphans to ${roles}_reader;
+grant select on ${schema}.document_orphans, ${schema}.document_watches to ${roles}_reader;
+grant select, insert, update, delete on ${schema}.document_watch to ${roles}_runner;
 grant insert on ${schema}.document_change to ${roles}_appender;
 grant select on ${schema}.document_change_definitions, ${schema}.document_orphans to ${roles}_runner;
 grant select, insert, delete on ${schema}.document_change, ${schema}.document_frontier to ${roles}_runner;

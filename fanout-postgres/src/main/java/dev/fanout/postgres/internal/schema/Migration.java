@@ -61,6 +61,7 @@ record Migration(String version, String script, int checksum) {
         "V30__document_refreshes.sql",
         "V31__document_versions.sql",
         "V32__document_triggers.sql",
+        "V33__document_watches.sql",
     };
 
     static List<Migration> all() {
