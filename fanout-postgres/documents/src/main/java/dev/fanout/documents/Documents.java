@@ -46,14 +46,15 @@ import org.jspecify.annotations.Nullable;
  * FanoutBuilder<Connection> builder = Fanout.builder(PostgresStore.of(dataSource));
  * DocumentStream products = Documents.of("product")
  *         .view("product_search")
- *         .table("product", "id")
- *         .table("brand", "id", "select id from product where brand_id = any(?)")
  *         .installTriggers()
  *         .declare(builder);
  * Fanout<Connection> fanout = builder.child("search", c -> c.of("product").selfGated(sink)).build();
  * products.open(fanout);
  * fanout.start();
  * }</pre>
+ *
+ * <p>fanout derives the tables to watch from the view or query, and the lookups that lead from a changed row to its
+ * documents. Declared {@linkplain #table(String, String, String) lookups} add to those.
  *
  * <p>A document is an entity whose type is the definition's name. Each event has the type {@code <name>.saved} and the
  * whole document as its payload, or is a tombstone of type {@code <name>.deleted}.
@@ -192,8 +193,8 @@ public final class Documents {
     }
 
     /**
-     * Watches a table whose rows lead to documents through a query. Watch a table once for each way in which documents
-     * use it.
+     * Watches a table whose rows lead to documents through a query. Needed for a loader, and for each use of a table
+     * whose lookup fanout cannot derive.
      *
      * @param table the name as in SQL, optionally with a schema
      * @param column the column whose old and new values are looked up
@@ -219,7 +220,19 @@ public final class Documents {
     }
 
     /**
-     * Loads documents again after the application's own events, with or without triggers.
+     * Refreshes all documents whenever one of these tables changes. Changes during a refresh share the next one, and the
+     * {@linkplain #deletionLimit deletion limit} applies.
+     *
+     * @param tables tables that rarely change and can affect any document, such as settings or a category tree
+     * @return the definition
+     */
+    public Documents refreshAllOn(String... tables) {
+        return with(copy -> copy.refreshAllOn.addAll(texts("refreshAllOn", List.of(tables))));
+    }
+
+    /**
+     * Loads documents again after the application's own events. The definition then has triggers only if it also names a
+     * table to watch.
      *
      * @param stream a stream that the builder declares
      * @param ids returns the {@linkplain #id ids} that an event may have changed, also for a tombstone. If it throws, the

@@ -16,6 +16,7 @@ import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -40,7 +41,8 @@ class DefinitionTest {
     void a_definition_that_does_not_fit_the_database_is_refused_with_its_cause() {
         Documents names = Documents.of("product").query(NAMES);
         refused(Documents.of("product").table("product", "id"), "nothing to load");
-        refused(names, "nothing notices changes");
+        refused(Documents.of("product").loader(NAMES, (ids, tx) -> Map.of()), "nothing notices changes");
+        refused(Documents.of("product").query("select 1 as id, to_jsonb(1) as document"), "nothing notices changes");
         refused(Documents.of("product").view("absent").table("product", "id"), "view absent does not exist");
         refused(names.table("no such table", "id"), "table no such table does not exist");
         refused(names.table("product", "nr"), "has no column nr, only id, name");
@@ -59,7 +61,9 @@ class DefinitionTest {
                         .table("product", "id"),
                 "type text");
         refused(
-                Documents.of("product").view("product_search").table("product", "id"),
+                Documents.of("product")
+                        .loader("select id from product_search", (ids, tx) -> Map.of())
+                        .table("product", "id"),
                 "reads public.brand, public.maker");
     }
 
@@ -129,6 +133,7 @@ class DefinitionTest {
             tx.setAutoCommit(false);
             Definition definition = new Definition("product");
             definition.query = query;
+            definition.events.add(new Definition.Events("products", event -> List.of(), null));
             return new DefinitionAnalyzer(definition, new Sql("fanout"), tx)
                     .analyze().warnings().stream().map(Status.Problem::kind).toList();
         }

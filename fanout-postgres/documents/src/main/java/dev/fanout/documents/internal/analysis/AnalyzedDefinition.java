@@ -5,12 +5,14 @@ import dev.fanout.Status;
 import dev.fanout.documents.internal.capture.TriggerScript;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * A definition that was checked against the catalogs, and the SQL that follows from it.
  *
  * @param source the view or query
- * @param dependencies the ways from a change to its documents, by the event type that triggers give the change
+ * @param dependencies the ways from a change to its documents, by the name of a watch or an event child
  * @param fingerprint changes with anything that can change the documents or the dependencies
  * @param scope the database objects that the definition uses
  * @param snapshot the state of those objects during the analysis
@@ -18,8 +20,17 @@ import java.util.Map;
 public record AnalyzedDefinition(
         DocumentQuery source,
         Map<String, Dependency> dependencies,
+        List<Watch> watches,
         List<TriggerScript> triggers,
         String fingerprint,
         List<Status.Problem> warnings,
         CatalogScope scope,
-        CatalogScope.Snapshot snapshot) {}
+        CatalogScope.Snapshot snapshot) {
+
+    /** Returns the columns whose change makes the trigger record a watch's key. */
+    public List<String> columns(Watch watch) {
+        Set<String> columns = new TreeSet<>(watch.keyNames());
+        triggers.stream().filter(watch::isRecordedBy).forEach(table -> columns.addAll(table.watched()));
+        return List.copyOf(columns);
+    }
+}

@@ -173,6 +173,11 @@ public final class CatalogReader {
                 emptyArrays(parameters));
     }
 
+    /** Checks the role's rights on a FROM item without reading a row. */
+    void tryQuery(String from, int parameters) throws SQLException {
+        Sql.run(tx, sql.fill("try-query", Map.of("from", uncached(from))), emptyArrays(parameters));
+    }
+
     public static String aliases(int count, String format) {
         return IntStream.range(0, count).mapToObj(format::formatted).collect(Collectors.joining(", "));
     }

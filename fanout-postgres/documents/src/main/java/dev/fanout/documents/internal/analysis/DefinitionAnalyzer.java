@@ -10,9 +10,11 @@ import dev.fanout.documents.internal.analysis.CatalogReader.Read;
 import dev.fanout.documents.internal.analysis.CatalogReader.Relation;
 import dev.fanout.documents.internal.capture.TriggerScript;
 import dev.fanout.documents.internal.definition.Definition;
+import dev.fanout.documents.internal.derive.Derivation;
+import dev.fanout.documents.internal.derive.LookupDeriver;
+import dev.fanout.documents.internal.derive.UnboundUse;
 import dev.fanout.documents.internal.sql.Column;
 import dev.fanout.documents.internal.sql.Failures;
-import dev.fanout.documents.internal.sql.Keys;
 import dev.fanout.documents.internal.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -20,6 +22,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -27,7 +30,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.IntStream;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Checks a definition against the database, and derives its {@link AnalyzedDefinition}. Used once. */
@@ -35,10 +39,13 @@ public final class DefinitionAnalyzer {
 
     private final Definition definition;
     private final Sql sql;
+    private final Connection tx;
     private final CatalogReader catalog;
     private final Map<String, Dependency> dependencies = new TreeMap<>();
-    private final Map<Relation, Map<String, List<Column>>> watched = new LinkedHashMap<>();
-    private final Set<String> unindexed = new TreeSet<>();
+
+    /** Describes each declared lookup that scans a table, by its dependency's name. */
+    private final Map<String, String> unindexed = new HashMap<>();
+
     private final Set<String> doubtfulClauses = new TreeSet<>();
 
     /** The part of the definition that is being checked, for error messages. */
@@ -47,6 +54,7 @@ public final class DefinitionAnalyzer {
     public DefinitionAnalyzer(Definition definition, Sql sql, Connection tx) {
         this.definition = definition;
         this.sql = sql;
+        this.tx = tx;
         this.catalog = new CatalogReader(sql, tx);
     }
 
@@ -83,23 +91,31 @@ public final class DefinitionAnalyzer {
 
     private AnalyzedDefinition plan(DocumentQuery source, Relation view) throws SQLException {
         requireIndependent(view, source);
-        List<Read> reads = reads(view);
-        for (Definition.Table table : definition.tables) {
-            watch(table, source);
-        }
+        List<Read> queryReads = reads(view);
+        boolean derives = definition.loader == null && definition.usesTriggers();
+        PolicyReads policies =
+                derives && definition.allowRowSecurity ? PolicyReads.of(sql, tx, queryReads) : PolicyReads.NONE;
+        List<Read> reads =
+                Stream.concat(queryReads.stream(), policies.reads().stream()).toList();
+        List<Watch> watches = declaredWatches(source);
         for (Definition.Events events : definition.events) {
             add(definition.eventChild(events), "stream " + events.stream(), events.lookup(), 1, source);
         }
-        requireWatched(reads);
+        String fingerprint = Fingerprints.fingerprint(definition, source, queryReads, dependencies);
+        if (derives) {
+            watches = withDerived(watches, view, source, reads, policies.unbound());
+        } else {
+            requireDeclared(tablesToWatch(reads), watches);
+        }
 
-        List<TriggerScript> triggers = triggers(reads);
+        List<TriggerScript> triggers = triggers(reads, watches);
         CatalogScope scope = new ScopeCollector(definition, catalog)
                 .collect(reads, catalog.usedObjects(view), triggers, isOpaque(reads));
         CatalogScope.Snapshot snapshot = catalog.snapshot(scope);
         // No lock keeps a function from being replaced meanwhile. The snapshot would then hide that the plan is
         // outdated.
-        if (!reads.stream().allMatch(Read::isRelation) && !reads.equals(reads(view))) {
-            return plan(source, view);
+        if (!reads.stream().allMatch(Read::isRelation) && !queryReads.equals(reads(view))) {
+            return new DefinitionAnalyzer(definition, sql, tx).plan(source, view);
         }
         Map<String, Dependency> uncached = new HashMap<>();
         dependencies.forEach((name, dependency) -> uncached.put(name, dependency.uncached()));
@@ -107,9 +123,10 @@ public final class DefinitionAnalyzer {
                 new DocumentQuery(
                         CatalogReader.uncached(source.from()), source.id(), source.hasTenant(), source.hasDocument()),
                 Map.copyOf(uncached),
+                List.copyOf(watches),
                 triggers,
-                Fingerprints.fingerprint(definition, source, reads, dependencies),
-                warnings(reads),
+                fingerprint,
+                warnings(reads, watches),
                 scope,
                 snapshot);
     }
@@ -150,17 +167,76 @@ public final class DefinitionAnalyzer {
                     + ", so a document depends on the rows of other documents and would miss their changes;"
                     + " remove the clause, or confine it to one id with PARTITION BY or a correlated subquery");
         }
-        doubtfulClauses.addAll(findings.doubts());
+        // Derived lookups take such clauses into account.
+        if (!definition.tables.isEmpty() || !definition.events.isEmpty()) {
+            doubtfulClauses.addAll(findings.doubts());
+        }
     }
 
-    private void watch(Definition.Table table, DocumentQuery source) throws SQLException {
-        String what = "table " + oneLine(table.name());
-        subject = what;
-        Relation relation = relation("table", table.name());
+    private List<Watch> declaredWatches(DocumentQuery source) throws SQLException {
+        Set<Watch> watches = new LinkedHashSet<>();
+        for (Definition.Table table : definition.tables) {
+            watches.add(watch(table, source));
+        }
+        for (String name : definition.refreshAllOn) {
+            Watch watch = new Watch(watchableTable(name), List.of(), null, false, List.of());
+            dependencies.put(watch.name(), Dependency.ALL);
+            watches.add(watch);
+        }
+        return List.copyOf(watches);
+    }
+
+    private List<Watch> withDerived(
+            List<Watch> declared, Relation view, DocumentQuery source, List<Read> reads, List<UnboundUse> inPolicies)
+            throws SQLException {
+        List<Read> tables = tablesToWatch(reads);
+        subject = "deriving the lookups";
+        Derivation derivation = LookupDeriver.derive(
+                sql, tx, view.oid(), source.id().stream().map(Column::name).toList());
+        List<UnboundUse> unbound = new ArrayList<>(derivation.unbound());
+        unbound.addAll(inPolicies);
+        List<Watch> watches = new WatchPlanner(
+                        definition, catalog, new LookupAccess(definition, sql, tx, reads), declared)
+                .plan(tables, derivation.lookups(), unbound);
+        if (watches.isEmpty() && reads.stream().noneMatch(Read::holdsRows)) {
+            throw definition.refused(
+                    "nothing notices changes, because the query reads no table itself; call table(..) or events(..)");
+        }
+        for (Watch watch : watches) {
+            if (watch.derived()) {
+                dependencies.put(watch.name(), dependency(watch, source));
+            }
+        }
+        return watches;
+    }
+
+    private Dependency dependency(Watch derived, DocumentQuery source) throws SQLException {
+        String lookup = derived.lookup();
+        if (lookup == null) {
+            return Dependency.DIRECT;
+        }
+        int parameters = catalog.parameters(Sql.subquery(lookup)).size();
+        return Dependency.of(
+                derived.name(),
+                lookup,
+                derived.key().size(),
+                parameters,
+                source.id().size());
+    }
+
+    private Relation watchableTable(String name) throws SQLException {
+        subject = "table " + oneLine(name);
+        Relation relation = relation("table", name);
         if (!relation.kind().matches("[rp]")) {
-            throw definition.refused(oneLine(table.name()) + " is not a table, so it cannot have triggers;"
+            throw definition.refused(oneLine(name) + " is not a table, so it cannot have triggers;"
                     + " watch the tables that it reads, or name it in unwatched(..)");
         }
+        return relation;
+    }
+
+    private Watch watch(Definition.Table table, DocumentQuery source) throws SQLException {
+        String what = "table " + oneLine(table.name());
+        Relation relation = watchableTable(table.name());
         List<Column> columns = catalog.columns(relation);
         List<Column> key = table.columns().stream()
                 .map(name -> column(columns, name, what, "correct the name"))
@@ -168,9 +244,9 @@ public final class DefinitionAnalyzer {
         if (table.lookup() == null) {
             requireIdTypes(key, source, what, "select the key unchanged as the id, or add a lookup");
         }
-        String name = Keys.name(relation.name(), relation.qualified() + CatalogReader.names(key) + table.lookup());
-        watched.computeIfAbsent(relation, unused -> new TreeMap<>()).put(name, key);
-        add(name, what, table.lookup(), key.size(), source);
+        Watch watch = new Watch(relation, key, table.lookup(), false, List.of());
+        add(watch.name(), what, table.lookup(), key.size(), source);
+        return watch;
     }
 
     private void add(String name, String owner, @Nullable String lookup, int width, DocumentQuery source)
@@ -192,16 +268,12 @@ public final class DefinitionAnalyzer {
                     + width + " key columns, as in: where brand_id = any(?)");
         }
         requireIdTypes(catalog.columns(from, parameters), source, subject, "select the ids of the affected documents");
-        int columns = source.id().size();
-        String id = Keys.expression(
-                IntStream.range(0, columns).mapToObj(i -> "l.c" + i).toList());
-        String query = "select " + id + " as id from " + from + " l (" + CatalogReader.aliases(columns, "c%s")
-                + ") where " + id + " is not null";
         List<String> scans = catalog.scans("select * from " + from + " l", parameters);
         if (!scans.isEmpty()) {
-            unindexed.add(subject + " reads all of " + oneLine(String.join(", ", scans)));
+            unindexed.put(name, subject + " reads all of " + oneLine(String.join(", ", scans)));
         }
-        dependencies.put(name, new Dependency(name, query, width, parameters));
+        dependencies.put(
+                name, Dependency.of(name, lookup, width, parameters, source.id().size()));
     }
 
     /** A key of another type would never match an id, and its changes would go unnoticed. */
@@ -215,24 +287,30 @@ public final class DefinitionAnalyzer {
         }
     }
 
-    /** A definition that relies on events alone has no triggers to compare with. */
-    private void requireWatched(List<Read> reads) throws SQLException {
+    private List<Read> tablesToWatch(List<Read> reads) throws SQLException {
         subject = "unwatched(..)";
-        Set<Long> covered = new HashSet<>();
-        watched.keySet().forEach(table -> covered.add(table.oid()));
+        Set<Long> unwatched = new HashSet<>();
         for (String name : definition.unwatched) {
             Optional<Relation> relation = catalog.relation(name);
-            relation.ifPresent(table -> covered.add(table.oid()));
+            relation.ifPresent(table -> unwatched.add(table.oid()));
             if (relation.isEmpty() && reads.stream().noneMatch(read -> isFunction(read, name))) {
                 throw definition.refused("unwatched(..) names " + oneLine(name)
                         + ", which is neither a table nor a function of the query; correct the name");
             }
         }
-        List<String> missing = reads.stream()
-                .filter(read -> read.holdsRows() && !covered.contains(read.oid()))
+        return reads.stream()
+                .filter(read -> read.holdsRows() && !unwatched.contains(read.oid()))
+                .toList();
+    }
+
+    /** A definition that relies on events alone has no triggers to compare with. */
+    private void requireDeclared(List<Read> tables, List<Watch> declared) {
+        List<String> missing = tables.stream()
+                .filter(read ->
+                        declared.stream().noneMatch(watch -> watch.table().oid() == read.oid()))
                 .map(Read::name)
                 .toList();
-        if (!missing.isEmpty() && !definition.tables.isEmpty()) {
+        if (!missing.isEmpty() && definition.usesTriggers()) {
             throw definition.refused("the query reads " + oneLine(String.join(", ", missing))
                     + ", whose changes would be missed; add table(..) for each, or unwatched(..) if it never changes");
         }
@@ -243,7 +321,9 @@ public final class DefinitionAnalyzer {
     }
 
     /** A loader or a function may read any column, so all are watched unless the definition names them. */
-    private List<TriggerScript> triggers(List<Read> reads) throws SQLException {
+    private List<TriggerScript> triggers(List<Read> reads, List<Watch> watches) throws SQLException {
+        Map<Relation, List<Watch>> watched =
+                watches.stream().collect(Collectors.groupingBy(Watch::table, LinkedHashMap::new, Collectors.toList()));
         subject = "columns(..)";
         Map<Relation, List<String>> named = new HashMap<>();
         for (Map.Entry<String, List<String>> entry : definition.columns.entrySet()) {
@@ -262,39 +342,75 @@ public final class DefinitionAnalyzer {
         }
         boolean opaque = isOpaque(reads);
         List<TriggerScript> triggers = new ArrayList<>();
-        for (Map.Entry<Relation, Map<String, List<Column>>> entry : watched.entrySet()) {
+        for (Map.Entry<Relation, List<Watch>> entry : watched.entrySet()) {
             Relation table = entry.getKey();
-            Optional<Read> read = reads.stream()
+            List<Read> read = reads.stream()
                     .filter(each -> each.isRelation() && each.oid() == table.oid())
-                    .findFirst();
-            Set<String> columns = new TreeSet<>(read.map(Read::columns).orElse(List.of()));
+                    .toList();
+            Set<String> columns = new TreeSet<>();
+            read.forEach(each -> columns.addAll(each.columns()));
             if (named.containsKey(table)) {
                 columns.addAll(named.get(table));
             } else if (opaque || read.isEmpty()) {
                 catalog.columns(table).forEach(column -> columns.add(column.name()));
             }
-            triggers.add(new TriggerScript(
-                    definition.name,
-                    sql,
-                    table.schema(),
-                    table.name(),
-                    table.byRow(),
-                    entry.getValue(),
-                    List.copyOf(columns),
-                    catalog.triggerColumns(table),
-                    List.of()));
+            triggers.add(trigger(table, entry.getValue(), List.copyOf(columns)));
         }
         return triggers;
     }
 
-    private List<Status.Problem> warnings(List<Read> reads) {
-        List<Status.Problem> warnings = new ArrayList<>();
-        if (!unindexed.isEmpty()) {
-            warnings.add(warning(
-                    "document_lookup",
-                    String.join("; ", unindexed),
-                    "Create an index that starts with the column that the lookup searches or joins."));
+    /** A derived watch shares a key that is already recorded. The declared watches come first. */
+    private TriggerScript trigger(Relation table, List<Watch> watches, List<String> columns) throws SQLException {
+        Map<String, List<Column>> keys = new TreeMap<>();
+        Set<String> supplementary = new TreeSet<>();
+        Set<Set<Column>> recorded = new HashSet<>();
+        for (Watch watch : watches) {
+            if (recorded.add(Set.copyOf(watch.key())) || !watch.derived()) {
+                keys.put(watch.name(), watch.key());
+                if (watch.derived() && !watches.get(0).derived()) {
+                    supplementary.add(watch.name());
+                }
+            }
         }
+        return new TriggerScript(
+                definition.name,
+                sql,
+                table.schema(),
+                table.name(),
+                table.byRow(),
+                keys,
+                supplementary,
+                columns,
+                catalog.triggerColumns(table),
+                List.of());
+    }
+
+    /** Ignores a derived lookup that only backs up declared ones, unless those lack an index too. */
+    private Optional<Status.Problem> indexWarning(List<Watch> watches) {
+        Set<String> causes = new TreeSet<>(unindexed.values());
+        Set<String> statements = new TreeSet<>();
+        for (Watch watch : watches) {
+            List<String> declared = watches.stream()
+                    .filter(other -> !other.derived() && other.table().equals(watch.table()))
+                    .map(Watch::name)
+                    .toList();
+            if (declared.isEmpty() && !watch.indexes().isEmpty()) {
+                causes.add("the lookup of table " + oneLine(watch.table().name()) + " lacks an index");
+            }
+            if (declared.isEmpty() || declared.stream().anyMatch(unindexed::containsKey)) {
+                watch.indexes().forEach(index -> statements.add(oneLine(index)));
+            }
+        }
+        String remedy = "Create an index that starts with the column that the lookup searches or joins"
+                + (statements.isEmpty() ? "." : ": " + String.join("; ", statements));
+        return causes.isEmpty()
+                ? Optional.empty()
+                : Optional.of(warning("document_lookup", String.join("; ", causes), remedy));
+    }
+
+    private List<Status.Problem> warnings(List<Read> reads, List<Watch> watches) {
+        List<Status.Problem> warnings = new ArrayList<>();
+        indexWarning(watches).ifPresent(warnings::add);
         if (!doubtfulClauses.isEmpty()) {
             warnings.add(warning(
                     "document_query",
@@ -307,8 +423,9 @@ public final class DefinitionAnalyzer {
                 .filter(read -> read.kind().equals("function"))
                 .filter(read -> definition.unwatched.stream().noneMatch(name -> isFunction(read, name)))
                 .map(Read::name)
+                .distinct()
                 .toList();
-        if (!functions.isEmpty() && !definition.tables.isEmpty()) {
+        if (!functions.isEmpty() && definition.usesTriggers()) {
             warnings.add(warning(
                     "document_function",
                     "the query calls " + oneLine(String.join(", ", functions))

@@ -2,6 +2,7 @@
 package dev.fanout.documents.internal.analysis;
 
 import dev.fanout.documents.internal.sql.Keys;
+import dev.fanout.documents.internal.sql.Sql;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -18,6 +19,18 @@ public record Dependency(String name, @Nullable String lookup, int width, int pa
 
     /** The keys are ids. */
     public static final Dependency DIRECT = new Dependency("", null, 1, 0);
+
+    /** Any document may be affected, whatever the keys. */
+    public static final Dependency ALL = new Dependency("all", null, 0, 0);
+
+    /** Wraps a lookup that selects the columns of an id. */
+    public static Dependency of(String name, String lookup, int width, int parameters, int idColumns) {
+        String id = Keys.expression(
+                IntStream.range(0, idColumns).mapToObj(i -> "l.c" + i).toList());
+        String query = "select " + id + " as id from " + Sql.subquery(lookup) + " l ("
+                + CatalogReader.aliases(idColumns, "c%s") + ") where " + id + " is not null";
+        return new Dependency(name, query, width, parameters);
+    }
 
     Dependency uncached() {
         return lookup == null ? this : new Dependency(name, CatalogReader.uncached(lookup), width, parameters);

@@ -22,12 +22,14 @@ public final class Fingerprints {
         List<String> parts = new ArrayList<>();
         definition.tables.forEach(table -> parts.add(table.name() + table.columns() + table.lookup()));
         definition.events.forEach(events -> parts.add(events.stream() + " " + events.lookup()));
+        definition.refreshAllOn.forEach(table -> parts.add("all on " + table));
         parts.sort(null);
         parts.add(definition.view + " " + definition.query + definition.idColumns + definition.revision);
         return Keys.hash(String.join("\n", parts), 8);
     }
 
-    /** MUST equal the result of earlier releases, or their nodes and ours would request refreshes in turns. */
+    /** MUST equal the result of earlier releases, or their nodes and ours would request refreshes in turns. It
+     * therefore takes only the declared dependencies. */
     static String fingerprint(
             Definition definition, DocumentQuery source, List<Read> reads, Map<String, Dependency> dependencies) {
         List<String> parts = new ArrayList<>(List.of(definition.revision, source.from(), types(source.id())));

@@ -6,7 +6,6 @@ import dev.fanout.documents.internal.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -14,7 +13,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /**
  * A trigger function in the database. Another version of the definition may have installed it, so a node asks whether it
@@ -65,24 +63,6 @@ public final class InstalledTrigger {
         return installed != null && installed.markers.contains(marker) ? "exactly " + marker : marker;
     }
 
-    /** Maps each name that an installed function records to this node's dependencies with the same table and key. */
-    public static Map<String, Set<String>> aliases(Sql sql, Connection tx, List<TriggerScript> all)
-            throws SQLException {
-        Map<String, Set<String>> aliases = new HashMap<>();
-        for (TriggerScript needed : all) {
-            read(sql, tx, needed)
-                    .map(InstalledTrigger::keys)
-                    .orElse(Map.of())
-                    .forEach((name, columns) -> aliases.put(
-                            name,
-                            needed.recorded().stream()
-                                    .filter(key -> key.columns().equals(columns))
-                                    .map(RecordedKey::name)
-                                    .collect(Collectors.toSet())));
-        }
-        return aliases;
-    }
-
     /** Returns the key columns of each name that the function records. */
     public Map<String, List<String>> keys() {
         Map<String, List<String>> keys = new TreeMap<>();
@@ -90,8 +70,12 @@ public final class InstalledTrigger {
         return keys;
     }
 
-    /** Returns whether the function records every change that the script's function would. */
-    public boolean covers(TriggerScript needed) {
+    /**
+     * Returns whether the function records every change that the script's function would. Format 1 predates derived
+     * lookups, so it stays valid with the declared keys alone.
+     */
+    public boolean covers(TriggerScript script) {
+        TriggerScript needed = firstFormat ? script.withoutSupplementary() : script;
         return !markers.isEmpty()
                 && byRow == needed.byRow()
                 && (printsUtc || !needed.printsTime())
@@ -129,8 +113,9 @@ public final class InstalledTrigger {
             }
         }
         List<String> inherited = new ArrayList<>(byRow == needed.byRow() && columnsExist(table) ? markers : List.of());
-        if (keys.keySet().containsAll(needed.keys().keySet())) {
-            inherited.add(FirstFormat.marker(needed));
+        TriggerScript declared = needed.withoutSupplementary();
+        if (keys.keySet().containsAll(declared.keys().keySet())) {
+            inherited.add(FirstFormat.marker(declared));
         }
         return new TriggerScript(
                 needed.definition(),
@@ -139,6 +124,7 @@ public final class InstalledTrigger {
                 needed.table(),
                 needed.byRow(),
                 keys,
+                needed.supplementary(),
                 List.copyOf(watched),
                 table,
                 inherited);

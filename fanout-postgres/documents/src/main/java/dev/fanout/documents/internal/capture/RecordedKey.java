@@ -6,6 +6,7 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -32,7 +33,7 @@ record RecordedKey(String name, List<String> columns, List<String> compared) {
     }
 
     boolean covers(RecordedKey needed) {
-        return columns.equals(needed.columns) && compared.containsAll(needed.compared);
+        return Set.copyOf(columns).equals(Set.copyOf(needed.columns)) && compared.containsAll(needed.compared);
     }
 
     /** A line break in a column's name must not end the comment. */

@@ -49,10 +49,12 @@ public record TableColumns(List<Column> all, Map<String, Virtual> virtual) {
         return column == null ? List.of(name) : column.bases();
     }
 
-    /** Returns the SQL for a row's key as text. */
+    /** Returns the SQL for a row's key as text. All rows share the key that has no columns. */
     String key(String row, List<Column> key) {
-        return Keys.expression(
-                key.stream().map(column -> value(row, column.name())).toList());
+        return key.isEmpty()
+                ? "'*'::text"
+                : Keys.expression(
+                        key.stream().map(column -> value(row, column.name())).toList());
     }
 
     private String value(String row, String name) {

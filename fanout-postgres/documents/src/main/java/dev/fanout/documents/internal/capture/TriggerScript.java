@@ -9,6 +9,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -19,7 +21,8 @@ import java.util.stream.Stream;
  * <p>The function lives in the table's schema. It lets a write succeed whatever has happened to the table's columns, to
  * fanout's schema or to its owner's rights.
  *
- * @param keys the key columns of each dependency
+ * @param keys the key columns of each dependency; none if any change refreshes all documents
+ * @param supplementary the names of the derived keys of a table that also has declared ones
  * @param watched the columns that documents read
  * @param inheritedMarkers the markers of replaced functions whose changes this one records too
  */
@@ -30,6 +33,7 @@ public record TriggerScript(
         String table,
         boolean byRow,
         Map<String, List<Column>> keys,
+        Set<String> supplementary,
         List<String> watched,
         TableColumns columns,
         List<String> inheritedMarkers) {
@@ -72,7 +76,7 @@ public record TriggerScript(
     /** Returns the statements that replace only the function. They do not lock the table. */
     public String functionScript() {
         StringBuilder header = new StringBuilder();
-        Stream.concat(Stream.of(marker(), FirstFormat.marker(this)), inheritedMarkers.stream())
+        Stream.concat(Stream.of(marker(), FirstFormat.marker(withoutSupplementary())), inheritedMarkers.stream())
                 .distinct()
                 .forEach(marker -> header.append("-- ").append(marker).append('\n'));
         recorded().forEach(key -> header.append(key.comment()));
@@ -89,6 +93,14 @@ public record TriggerScript(
                         header.toString(),
                         "body",
                         body()));
+    }
+
+    /** Returns the script that a release without derived lookups needs for the same definition. */
+    TriggerScript withoutSupplementary() {
+        Map<String, List<Column>> required = new TreeMap<>(keys);
+        required.keySet().removeAll(supplementary);
+        return new TriggerScript(
+                definition, sql, schema, table, byRow, required, Set.of(), watched, columns, inheritedMarkers);
     }
 
     List<RecordedKey> recorded() {
@@ -175,6 +187,8 @@ public record TriggerScript(
     private String read(List<Column> key, String variable) {
         Map<String, String> values = expressions(columns, key);
         values.put("keys", variable);
+        // The refresh for ALL deletes without confirmation, so truncating a settings table could empty the stores.
+        values.put("truncated", keys.containsValue(List.of()) ? UNREADABLE : ALL);
         values.put("compare", sql.fill("trigger/compare-" + level(), values).stripTrailing());
         values.put("old_query", allKeysLiteral(key, "fanout_old"));
         values.put("new_query", allKeysLiteral(key, "fanout_new"));

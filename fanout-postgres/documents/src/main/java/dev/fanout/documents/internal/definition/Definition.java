@@ -37,6 +37,7 @@ public final class Definition {
     public final List<Table> tables = new ArrayList<>();
     public final List<Events> events = new ArrayList<>();
     public final List<String> unwatched = new ArrayList<>();
+    public final List<String> refreshAllOn = new ArrayList<>();
     public final Map<String, List<String>> columns = new LinkedHashMap<>();
     public String schema = "fanout";
 
@@ -67,6 +68,7 @@ public final class Definition {
         copy.tables.addAll(tables);
         copy.events.addAll(events);
         copy.unwatched.addAll(unwatched);
+        copy.refreshAllOn.addAll(refreshAllOn);
         copy.columns.putAll(columns);
         copy.schema = schema;
         copy.view = view;
@@ -110,6 +112,11 @@ public final class Definition {
         return children;
     }
 
+    /** Returns false if events are the only declared source of changes, and for a loader without declared tables. */
+    public boolean usesTriggers() {
+        return !tables.isEmpty() || !refreshAllOn.isEmpty() || (events.isEmpty() && loader == null);
+    }
+
     public void requireSource() {
         if (view == null && query == null) {
             throw refused("there is nothing to load; call view(..), query(..) or loader(..)");
@@ -118,7 +125,7 @@ public final class Definition {
 
     public void requireComplete() {
         requireSource();
-        if (tables.isEmpty() && events.isEmpty()) {
+        if (!usesTriggers() && events.isEmpty()) {
             throw refused("nothing notices changes; call table(..) or events(..)");
         }
     }

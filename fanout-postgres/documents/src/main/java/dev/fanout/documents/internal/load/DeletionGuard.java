@@ -117,7 +117,7 @@ public final class DeletionGuard {
     }
 
     private List<String> refuseUnverified(List<String> ids, State state, boolean small) throws SQLException {
-        List<String> doubtful = without(ids, new RootRows(context, tx).deleted(ids));
+        List<String> doubtful = without(ids, new RootRows(context, tx).deleted(plan.watches(), ids));
         if (doubtful.isEmpty()
                 || !small
                 || state.bulk()

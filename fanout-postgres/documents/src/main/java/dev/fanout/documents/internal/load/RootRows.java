@@ -3,7 +3,7 @@ package dev.fanout.documents.internal.load;
 
 import dev.fanout.documents.internal.analysis.CatalogReader;
 import dev.fanout.documents.internal.analysis.CatalogReader.Relation;
-import dev.fanout.documents.internal.definition.Definition;
+import dev.fanout.documents.internal.analysis.Watch;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.sql.Column;
 import dev.fanout.documents.internal.sql.Failures;
@@ -30,19 +30,19 @@ final class RootRows {
     }
 
     /** Returns the ids that no root table has. Returns none if there is no such table, or the role cannot read one. */
-    Set<String> deleted(List<String> ids) throws SQLException {
+    Set<String> deleted(List<Watch> watches, List<String> ids) throws SQLException {
         Set<String> deleted = new HashSet<>(ids);
         boolean hasRoot = false;
         Savepoint before = tx.setSavepoint();
         try {
-            for (Definition.Table table : context.definition().tables) {
-                Optional<String> query = table.lookup() == null ? rootQuery(table) : Optional.empty();
+            for (Watch watch : watches) {
+                Optional<String> query = watch.keyIsId() ? rootQuery(watch) : Optional.empty();
                 if (query.isPresent()) {
                     hasRoot = true;
                     Sql.texts(
                                     tx,
                                     query.get(),
-                                    Keys.columns(ids, table.columns().size()).toArray())
+                                    Keys.columns(ids, watch.key().size()).toArray())
                             .forEach(deleted::remove);
                 }
             }
@@ -56,15 +56,15 @@ final class RootRows {
         return hasRoot ? deleted : Set.of();
     }
 
-    private Optional<String> rootQuery(Definition.Table table) throws SQLException {
+    private Optional<String> rootQuery(Watch watch) throws SQLException {
         Sql sql = context.sql();
         CatalogReader catalog = new CatalogReader(sql, tx);
-        Relation relation = catalog.relation(table.name()).orElse(null);
+        Relation relation = catalog.relation(watch.table().qualified()).orElse(null);
         if (relation == null) {
             return Optional.empty();
         }
         List<Column> columns = catalog.columns(relation);
-        List<Column> key = table.columns().stream()
+        List<Column> key = watch.keyNames().stream()
                 .flatMap(name -> CatalogReader.find(columns, name).stream())
                 .toList();
         List<String> names = key.stream().map(Column::name).toList();

@@ -11,6 +11,7 @@ import dev.fanout.documents.internal.load.LoadHistory;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.runtime.RefreshQueue;
 import dev.fanout.documents.internal.sql.Failures;
+import dev.fanout.documents.internal.sql.Keys;
 import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.spi.internal.DocumentChanges.Batch;
 import java.sql.Connection;
@@ -168,17 +169,25 @@ public final class ChangeResolver {
             throws Exception {
         Map<Dependency, Set<String>> now = new HashMap<>();
         Map<Dependency, Set<String>> later = new HashMap<>();
+        boolean refreshAll = false;
         for (Change change : changes) {
             if (change.keys().isEmpty()) {
                 continue;
             }
-            for (Dependency dependency : names(plan).find(tx, change.dependency())) {
-                (change.keys().size() > deferAbove ? later : now)
-                        .computeIfAbsent(dependency, unused -> new LinkedHashSet<>())
-                        .addAll(change.keys());
+            for (DependencyNames.Target target : names(plan).find(tx, change.dependency())) {
+                if (target.dependency().equals(Dependency.ALL)) {
+                    refreshAll = true;
+                } else {
+                    (change.keys().size() > deferAbove ? later : now)
+                            .computeIfAbsent(target.dependency(), unused -> new LinkedHashSet<>())
+                            .addAll(Keys.reorder(change.keys(), target.recorded(), target.needed()));
+                }
             }
         }
         RefreshQueue jobs = new RefreshQueue(context, tx);
+        if (refreshAll) {
+            jobs.refreshAll();
+        }
         Set<String> ids = new LinkedHashSet<>();
         for (Map.Entry<Dependency, Set<String>> entry : now.entrySet()) {
             Optional<Collection<String>> found = lookUp(tx, entry.getKey(), entry.getValue());

@@ -10,6 +10,7 @@ import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
 import dev.fanout.documents.internal.analysis.DefinitionAnalyzer;
 import dev.fanout.documents.internal.analysis.DocumentQuery;
 import dev.fanout.documents.internal.analysis.Fingerprints;
+import dev.fanout.documents.internal.capture.TriggerScript;
 import dev.fanout.documents.internal.definition.Definition;
 import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
@@ -17,6 +18,7 @@ import dev.fanout.postgres.SqlFailedException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +35,7 @@ public final class OpenDefinition {
     private final AccessCheck access;
     private volatile @Nullable Fanout<Connection> fanout;
     private volatile @Nullable AnalyzedDefinition plan;
+    private volatile @Nullable List<String> initialFunctions;
 
     /** What a transaction does. */
     @FunctionalInterface
@@ -97,9 +100,17 @@ public final class OpenDefinition {
         if (known == null) {
             known = analyze();
             new StartupChecks(this, known).run();
+            initialFunctions =
+                    known.triggers().stream().map(TriggerScript::function).toList();
             plan = known;
         }
         return known;
+    }
+
+    /** Returns whether a migration has added the table to the plan since this process started. */
+    boolean isAddedByMigration(TriggerScript table) {
+        List<String> initial = initialFunctions;
+        return initial != null && !initial.contains(table.function());
     }
 
     /** Derives the plan again if the view or its tables were altered. Keeps the old one and returns why if that fails. */

@@ -47,6 +47,12 @@ public final class RefreshQueue {
         insert("change", keys, dependency.lookup() == null ? null : dependency.name(), null, false, true);
     }
 
+    /** Requests a complete refresh within the deletion limit, for a change that can affect any document. */
+    public void refreshAll() throws SQLException {
+        Sql.run(tx, context.sql().get("request-refresh-all"), context.name());
+        wake();
+    }
+
     /** Requests a complete refresh because changes were lost. */
     public void missed() throws SQLException {
         insert("missed", null, null, null, false, false);

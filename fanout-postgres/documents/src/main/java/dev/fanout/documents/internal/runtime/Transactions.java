@@ -81,6 +81,7 @@ public final class Transactions {
     void checkLoaderTables(Connection tx) throws SQLException {
         if (definition.loader != null && !definition.allowRowSecurity) {
             List<String> names = new ArrayList<>(definition.unwatched);
+            names.addAll(definition.refreshAllOn);
             definition.tables.forEach(table -> names.add(table.name()));
             requireUnfiltered(tx, Sql.texts(tx, sql.get("find-secured-tables"), names), "");
         }

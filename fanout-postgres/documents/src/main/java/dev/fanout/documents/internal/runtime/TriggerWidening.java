@@ -56,6 +56,10 @@ public final class TriggerWidening {
     }
 
     private boolean isOutdated(Connection tx, TriggerScript table) throws SQLException {
+        if (context.isAddedByMigration(table)
+                && InstalledTrigger.read(sql, tx, table).isEmpty()) {
+            return true;
+        }
         Optional<String> fault = new CatalogReader(sql, tx).fault(table);
         return fault.isPresent()
                 && test(tx, "can-widen-trigger", fault.get(), table.schema(), table.table(), table.function());

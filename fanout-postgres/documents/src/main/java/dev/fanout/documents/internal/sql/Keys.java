@@ -10,6 +10,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Converts keys and ids to and from text. A single column is its own text. The columns of a composite key are joined
@@ -55,6 +56,19 @@ public final class Keys {
             }
         }
         return columns;
+    }
+
+    /** Rewrites keys for another order of the same columns. */
+    public static Collection<String> reorder(Collection<String> keys, List<String> from, List<String> to) {
+        if (from.equals(to)) {
+            return keys;
+        }
+        List<List<String>> values = columns(keys, from.size());
+        return IntStream.range(0, values.get(0).size())
+                .mapToObj(row -> join(to.stream()
+                        .map(name -> values.get(from.indexOf(name)).get(row))
+                        .toList()))
+                .toList();
     }
 
     /** Reads a JSON array of strings. The application's codec is not used, because it may be configured for anything. */

@@ -22,5 +22,5 @@
         elsif tg_op = 'DELETE' then
             ${keys} := array(select distinct ${key} from fanout_old t where ${key} is not null limit 500001);
         else
-            v_type := 'all';
+            v_type := '${truncated}';
         end if;

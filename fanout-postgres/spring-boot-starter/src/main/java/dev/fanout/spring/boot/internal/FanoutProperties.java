@@ -112,9 +112,10 @@ public record FanoutProperties(
      *
      * @param view View with the columns id, document and optionally tenant.
      * @param query Query to use instead of a view.
-     * @param tables Tables to watch.
+     * @param tables Tables to watch in addition to those derived from the view or query.
      * @param idColumns Columns of the view or query that identify a document.
      * @param unwatched Tables that never change, and functions that read only watched tables.
+     * @param refreshAllOn Tables whose changes refresh all documents.
      * @param installTriggers Whether to install missing and outdated triggers at startup.
      * @param allowRowSecurity Whether row-level security may hide rows from the documents.
      * @param revision Label whose change refreshes all documents.
@@ -130,6 +131,7 @@ public record FanoutProperties(
             @DefaultValue List<Table> tables,
             @DefaultValue("id") List<String> idColumns,
             @DefaultValue List<String> unwatched,
+            @DefaultValue List<String> refreshAllOn,
             @DefaultValue("false") boolean installTriggers,
             @DefaultValue("false") boolean allowRowSecurity,
             @Nullable String revision,

@@ -31,13 +31,14 @@ final class DocumentMapping {
         if ((from.view() == null) == (from.query() == null)) {
             throw new StartRefusedException(prefix + " needs one source; set either view or query");
         }
-        if (from.tables().isEmpty()) {
-            throw new StartRefusedException(prefix + " watches no table; set tables[0].name and tables[0].key");
-        }
         set(".view", from.view(), Documents::view);
         set(".query", from.query(), Documents::query);
         set(".id-columns", from.idColumns(), (to, columns) -> to.idColumns(array(columns)));
         set(".unwatched", from.unwatched(), (to, names) -> names.isEmpty() ? to : to.unwatched(array(names)));
+        set(
+                ".refresh-all-on",
+                from.refreshAllOn(),
+                (to, names) -> names.isEmpty() ? to : to.refreshAllOn(array(names)));
         set(".allow-row-security", from.allowRowSecurity(), (to, allowed) -> allowed ? to.allowRowSecurity() : to);
         set(".revision", from.revision(), Documents::revision);
         set(".page-size", from.pageSize(), Documents::pageSize);

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.analysis;
+
+import dev.fanout.documents.internal.analysis.CatalogReader.Read;
+import dev.fanout.documents.internal.definition.Definition;
+import dev.fanout.documents.internal.sql.Failures;
+import dev.fanout.documents.internal.sql.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/** Checks that the node's role can run a derived lookup. A view reads its tables as its owner, but a lookup does not. */
+final class LookupAccess {
+
+    private final Sql sql;
+    private final Connection tx;
+    private final CatalogReader catalog;
+
+    /** The tables whose policies hide rows from this role although the query can see them. */
+    private final Set<String> hidden;
+
+    LookupAccess(Definition definition, Sql sql, Connection tx, List<Read> reads) throws SQLException {
+        this.sql = sql;
+        this.tx = tx;
+        this.catalog = new CatalogReader(sql, tx);
+        this.hidden = filtered(reads.stream().filter(Read::holdsRows), "");
+        if (!hidden.isEmpty()) {
+            hidden.removeAll(filtered(reads.stream().filter(Read::isRelation), Objects.toString(definition.query, "")));
+        }
+    }
+
+    /** Returns why the lookup would fail or miss rows. */
+    Optional<String> fault(String lookup) throws SQLException {
+        String from = Sql.subquery(lookup);
+        Savepoint before = tx.setSavepoint();
+        Optional<String> fault = Optional.empty();
+        boolean permitted = false;
+        try {
+            int parameters = catalog.parameters(from).size();
+            catalog.tryQuery(from, parameters);
+            permitted = true;
+            if (!hidden.isEmpty()) {
+                Sql.script(tx, "set local row_security = off");
+                catalog.tryQuery(from, parameters);
+            }
+        } catch (SQLException e) {
+            if (Failures.isTransient(e)) {
+                throw e;
+            }
+            fault = Optional.of(
+                    permitted
+                            ? "its lookup needs BYPASSRLS, because row-level security can hide rows of "
+                                    + String.join(", ", hidden)
+                            : "its lookup fails: " + Failures.describe(e)
+                                    + (Failures.isDenied(e) ? ", unless you grant that privilege to the role" : ""));
+        }
+        tx.rollback(before);
+        return fault;
+    }
+
+    private Set<String> filtered(Stream<Read> relations, String query) throws SQLException {
+        return new TreeSet<>(Sql.query(
+                tx,
+                sql.get("find-filtered-tables"),
+                row -> row.getString(1) + " from role " + row.getString(2),
+                relations.map(Read::oid).toList(),
+                query));
+    }
+}

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.analysis;
+
+import static dev.fanout.FanoutException.oneLine;
+
+import dev.fanout.documents.internal.analysis.CatalogReader.Read;
+import dev.fanout.documents.internal.analysis.CatalogReader.Relation;
+import dev.fanout.documents.internal.definition.Definition;
+import dev.fanout.documents.internal.derive.Lookup;
+import dev.fanout.documents.internal.derive.UnboundUse;
+import dev.fanout.documents.internal.sql.Column;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Adds the derived watches to the declared ones. Used once.
+ *
+ * <p>A table without a declaration needs a lookup that the role can run for each of its uses. A declared table gets those
+ * derived lookups that are available, and its declaration is trusted to cover the other uses.
+ */
+final class WatchPlanner {
+
+    private final Definition definition;
+    private final CatalogReader catalog;
+    private final LookupAccess access;
+    private final List<Watch> watches;
+    private final Set<String> faults = new LinkedHashSet<>();
+
+    WatchPlanner(Definition definition, CatalogReader catalog, LookupAccess access, List<Watch> declared) {
+        this.definition = definition;
+        this.catalog = catalog;
+        this.access = access;
+        this.watches = new ArrayList<>(declared);
+    }
+
+    /** Returns all watches, the declared ones first, or refuses the definition with every use that is not covered. */
+    List<Watch> plan(List<Read> tables, List<Lookup> lookups, List<UnboundUse> unbound) throws SQLException {
+        Set<Long> visited = new HashSet<>();
+        for (Read table : tables) {
+            if (visited.add(table.oid())) {
+                planTable(
+                        table,
+                        lookups.stream()
+                                .filter(lookup -> lookup.table() == table.oid())
+                                .toList(),
+                        unbound.stream()
+                                .filter(use -> use.table() == table.oid())
+                                .toList());
+            }
+        }
+        if (!faults.isEmpty()) {
+            throw definition.refused(
+                    "cannot tell which documents a change affects in " + String.join("; and in ", faults)
+                            + "; for each table, declare a lookup with table(..), name it in unwatched(..) if it never changes,"
+                            + " or in refreshAllOn(..) to refresh all documents when it does"
+                            + " (in Spring Boot: tables, unwatched, refresh-all-on)");
+        }
+        return watches;
+    }
+
+    private void planTable(Read read, List<Lookup> lookups, List<UnboundUse> unbound) throws SQLException {
+        if (!read.kind().matches("[rp]")) {
+            throw definition.refused("the query reads the "
+                    + (read.kind().equals("m") ? "materialized view " : "foreign table ") + oneLine(read.name())
+                    + ", whose changes no trigger can record; name it in unwatched(..), or read a table instead");
+        }
+        Relation table = catalog.relation(read.oid())
+                .orElseThrow(
+                        () -> definition.refused("table " + oneLine(read.name()) + " was dropped; create it again"));
+        List<Watch> declared =
+                watches.stream().filter(watch -> watch.table().equals(table)).toList();
+        boolean refreshesAll = declared.stream().anyMatch(Watch::refreshesAll);
+        List<String> reasons = new ArrayList<>();
+        unbound.forEach(use ->
+                reasons.add((use.alias().isEmpty() || use.alias().equals(table.name()) ? "" : " as " + use.alias())
+                        + ": " + use.reason()));
+        if (lookups.isEmpty() && unbound.isEmpty()) {
+            reasons.add(": no condition ties it to the id");
+        }
+        List<Column> columns = catalog.columns(table);
+        for (Lookup lookup : lookups) {
+            String query = lookup.query();
+            Optional<String> fault = query == null ? Optional.empty() : access.fault(query);
+            if (fault.isPresent()) {
+                reasons.add(": " + fault.get());
+            } else if (query == null || !refreshesAll) {
+                List<Column> key = lookup.keyColumns().stream()
+                        .map(name -> CatalogReader.find(columns, name).orElseThrow())
+                        .toList();
+                add(new Watch(table, key, query, true, lookup.indexes()));
+            }
+        }
+        if (declared.isEmpty()) {
+            reasons.forEach(reason -> faults.add(oneLine(read.name() + reason)));
+        }
+    }
+
+    /** An equivalent declared watch stays, and takes over the missing indexes. */
+    private void add(Watch derived) throws SQLException {
+        for (int i = 0; i < watches.size(); i++) {
+            Watch known = watches.get(i);
+            if (known.table().equals(derived.table())
+                    && known.key().equals(derived.key())
+                    && (known.derived()
+                            ? known.equals(derived)
+                            : SimpleLookup.equivalent(catalog, known.lookup(), derived.lookup()))) {
+                watches.set(
+                        i, new Watch(known.table(), known.key(), known.lookup(), known.derived(), derived.indexes()));
+                return;
+            }
+        }
+        watches.add(derived);
+    }
+}
