@@ -79,8 +79,13 @@ final class LocalCursors<T> {
 
     private Worker withDocumentChanges(
             Worker cursor, Lease lease, Resource.PartitionResource<T> child, Runnable signal) {
-        if (!(child.spec().projection() instanceof DocumentChanges.Resolver resolver)
-                || child.partition().partition() != child.reading().end() - 1) {
+        if (child.partition().partition() != child.reading().end() - 1) {
+            return cursor;
+        }
+        if (child.spec().projection() instanceof DocumentChanges.Sweep sweep) {
+            return new DocumentSweepWorker(cursor, sweep, lease, child, context);
+        }
+        if (!(child.spec().projection() instanceof DocumentChanges.Resolver resolver)) {
             return cursor;
         }
         DocumentChanges changes = node.store().extension(DocumentChanges.class).orElse(null);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spi.internal;
 
+import java.time.Duration;
+
 /** The table in which triggers record the changes of documents. A store without triggers has none. */
 public interface DocumentChanges {
 
@@ -29,6 +31,13 @@ public interface DocumentChanges {
          * @param muteWriters whether writers skip their notification meanwhile, so that the caller must poll afterwards
          */
         Batch resolveBatch(boolean muteWriters);
+    }
+
+    /** A projection that also looks for unrecorded changes. The owner of its last partition calls it between deliveries. */
+    interface Sweep {
+
+        /** Runs one short step, and returns the time until the next, at most a day. Reports its own failures. */
+        Duration sweep();
     }
 
     /** A {@link dev.fanout.spi.Wakes.Hearer} that also receives the writers' notifications. */

@@ -53,6 +53,7 @@ class DocumentCommandsTest {
                                 + " where id !~ '^[0-9]+$' or lpad(id, 2, '0') <= (select lpad(maximum::text, 2, '0') from visible)")
                 .table("item", "id")
                 .unwatched("visible")
+                .sweepBudget(0)
                 .installTriggers()
                 .declare(builder);
         node = builder.build();

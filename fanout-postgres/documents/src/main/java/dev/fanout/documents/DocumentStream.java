@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -110,6 +111,26 @@ public final class DocumentStream {
                 .stream()
                 .findFirst()
                 .orElse(new State(0, 0, Duration.ZERO, false, 0, 0, 0, 0, 0));
+    }
+
+    /**
+     * Reads how long ago the {@linkplain Documents#sweepBudget sweep} last finished a pass over all documents.
+     *
+     * @return the age, or empty if no pass has finished
+     * @throws StoreUnavailableException if the database is unreachable
+     */
+    public Optional<Duration> sweepAge() {
+        return readSweep(1).map(Duration::ofMillis);
+    }
+
+    /**
+     * Reads how often the {@linkplain Documents#sweepBudget sweep} has published or deleted a document.
+     *
+     * @return the total of all nodes and restarts
+     * @throws StoreUnavailableException if the database is unreachable
+     */
+    public long sweepRepairs() {
+        return readSweep(2).orElse(0L);
     }
 
     /**
@@ -224,6 +245,18 @@ public final class DocumentStream {
     @Override
     public String toString() {
         return "documents " + name();
+    }
+
+    private Optional<Long> readSweep(int column) {
+        return context
+                .call(tx -> Sql.query(
+                        tx,
+                        context.sql().get("sweep/read-results"),
+                        row -> Optional.ofNullable(row.getObject(column, Long.class)),
+                        name()))
+                .stream()
+                .flatMap(Optional::stream)
+                .findFirst();
     }
 
     private ChangeWaiter waiter(String child, Duration timeout) {

@@ -261,7 +261,7 @@ public final class Documents {
      * Lets the query read tables without triggers, or call functions that fanout cannot look into.
      *
      * @param names tables that never change or that {@linkplain #events events} cover, and functions that read no other
-     *     tables than the watched ones
+     *     tables than the watched ones. The name {@code now} accepts that the query reads the clock
      * @return the definition
      */
     public Documents unwatched(String... names) {
@@ -346,6 +346,19 @@ public final class Documents {
     public Documents deletionLimit(double share) {
         require(share >= 0 && share <= 1, "deletionLimit " + share + "; use 0 to 1");
         return with(copy -> copy.deletionLimit = share);
+    }
+
+    /**
+     * Sets the share of one connection's time for the sweep, which continuously compares the documents with the tables, and
+     * repairs and reports what no trigger or event has recorded.
+     *
+     * @param share 0 to 1, where 0 turns the sweep off; the default is 0.02, and 0 for a {@linkplain #loader loader}
+     * @return the definition
+     * @throws IllegalArgumentException if the share is out of range
+     */
+    public Documents sweepBudget(double share) {
+        require(share >= 0 && share <= 1, "sweepBudget " + share + "; use 0 to 1");
+        return with(copy -> copy.declaredSweepBudget = share);
     }
 
     /**

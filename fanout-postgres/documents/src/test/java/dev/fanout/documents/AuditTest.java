@@ -98,6 +98,7 @@ class AuditTest {
     @Test
     void repairs_what_a_loader_reads_from_a_table_that_is_not_watched() {
         Documents forgetful = Documents.of("product")
+                .sweepBudget(0)
                 .loader(
                         "select id from product",
                         (ids, tx) -> Sql.query(
@@ -126,6 +127,7 @@ class AuditTest {
         database.execute(
                 "create table item (id int primary key, n int); insert into item select i, 1 from generate_series(1, 40) i");
         Documents items = Documents.of("product")
+                .sweepBudget(0)
                 .query("select id, to_jsonb(100 / n) as document from item")
                 .table("item", "id")
                 .pageSize(10)
@@ -155,6 +157,7 @@ class AuditTest {
     void finds_documents_that_an_aggregate_over_other_rows_has_changed() {
         database.execute("create table item (id int primary key, n int); insert into item values (1, 1), (2, 1)");
         Documents shares = Documents.of("product")
+                .sweepBudget(0)
                 .query("select id, jsonb_build_object('total', (select sum(n) from item)) as document from item")
                 .table("item", "id")
                 .installTriggers();

@@ -103,6 +103,7 @@ class MigrationsTest {
             """;
 
     private static final Documents ITEMS = Documents.of("item")
+            .sweepBudget(0)
             .query(QUERY)
             .table("item", "id")
             .table("sale", "item")

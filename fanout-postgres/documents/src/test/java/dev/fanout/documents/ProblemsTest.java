@@ -34,7 +34,8 @@ class ProblemsTest {
     @Test
     void faulty_triggers_and_a_dropped_index_are_reported_and_missed_changes_are_repaired() {
         database.execute(Shop.documents().triggerSql(database.dataSource()));
-        Documents withoutInstallation = Shop.watch(Documents.of("product").view("product_search"));
+        Documents withoutInstallation =
+                Shop.watch(Documents.of("product").sweepBudget(0).view("product_search"));
         try (Node node = new Node(database.pool(6), withoutInstallation).settled()) {
             String function = database.text(
                     "select tgfoid::regproc::text from pg_trigger where tgname like 'fanout_product_maker%' limit 1");
@@ -72,6 +73,7 @@ class ProblemsTest {
         database.execute(
                 "create table item (id int, amount text); insert into item select i, '1' from generate_series(1, 9) i");
         Documents items = Documents.of("item")
+                .sweepBudget(0)
                 .query("select id, to_jsonb(repeat('x', amount::int)) as document from item")
                 .table("item", "id")
                 .installTriggers();

@@ -33,6 +33,7 @@ class RefreshConditionTest {
         database.execute(
                 "create table item as select generate_series(1, 3) as id, 'old' as name; create table salary (amount int); create sequence invoice");
         Documents items = Documents.of("item")
+                .sweepBudget(0)
                 .query("select id, to_jsonb(name) as document from item where not to_jsonb(name) ? 'hidden'")
                 .table("item", "id")
                 .installTriggers();

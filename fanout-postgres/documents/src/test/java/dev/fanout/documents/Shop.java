@@ -48,7 +48,12 @@ final class Shop {
         database.execute(VIEW);
     }
 
+    /** The sweep is off, because its repair would hide a missed change. */
     static Documents documents() {
+        return swept().sweepBudget(0);
+    }
+
+    static Documents swept() {
         return tables(Documents.of("product").view("product_search"));
     }
 

@@ -86,6 +86,7 @@ grant select on ${schema}.document_orphans, ${schema}.document_watches to ${role
 grant select, insert, update, delete on ${schema}.document_watch to ${roles}_runner;
 grant insert on ${schema}.document_change to ${roles}_appender;
 grant select on ${schema}.document_change_definitions, ${schema}.document_orphans to ${roles}_runner;
+grant select, insert, update, delete on ${schema}.document_sweep, ${schema}.document_difference to ${roles}_runner;
 grant select, insert, delete on ${schema}.document_change, ${schema}.document_frontier to ${roles}_runner;
 grant select, insert, update, delete on ${schema}.document_definition, ${schema}.document_source, ${schema}.document_warning,
    ${schema}.document_id, ${schema}.document_failure, ${schema}.document_job, ${schema}.document_page, ${schema}.document_missed

@@ -217,6 +217,7 @@ class ArchitectureTest {
             "runtime",
             "load",
             "monitor",
+            "sweep",
             "refresh",
             "resolve",
             "await",

@@ -1,5 +1,5 @@
 -- Returns the catalog stamp, a hash of all else that the periodic check compares, and whether that check has work to schedule.
--- Parameters: 1 definition · those of read-catalog-state.sql · those of read-coverage.sql
+-- Parameters: 1 definition · those of read-catalog-state.sql · those of read-coverage.sql · definition
 -- Locks: none
 with p (name) as (select ?::text)
 select (select c.stamp from (${catalog}) c),
@@ -8,6 +8,7 @@ select (select c.stamp from (${catalog}) c),
            (select row(d.fingerprint, d.coverage, d.catalog_state, d.nodes) from ${schema}.document_definition d where d.name = p.name),
            array(select s::text from ${schema}.document_source s where s.definition = p.name order by 1),
            array(select f::text from ${schema}.document_problems f where f.definition = p.name order by 1),
+           array(select w::text from (${sweep}) w order by 1),
            -- The catalog rows that trigger/check-access.sql compares.
            array(select m.xmin::text from pg_catalog.pg_auth_members m order by 1),
            (select array_agg(row(n.xmin, c.xmin, f.xmin)::text order by f.oid)

@@ -2,8 +2,10 @@
 -- The server appends only a document that is certainly within the engine's limits: an id of 512 bytes, a printable ASCII tenant, and JSON
 -- within the bounds of DocumentAppender.EXTREME_JSON. The engine judges the others.
 -- The digest MUST stay equal to Keys.hash(text, 16), or an upgrade appends every document again.
--- Parameters: those of the load, and then: largest size to append in the server · the first six of document_publish · largest size to send
-with loaded as materialized (
+-- Parameters: those of clear-suspects.sql and of the load, and then:
+--   largest size to append in the server · the first six of document_publish · largest size to send
+with cleared as (${clear}),
+loaded as materialized (
     select p.id, p.tenant, p.document, octet_length(p.utf8) as size, encode(substr(sha256(p.utf8), 1, 16), 'hex') as digest
       from (select l.*, convert_to(l.document::text, 'UTF8') as utf8 from (${load}) l offset 0) p
 ), page as (

@@ -41,6 +41,7 @@ record Release(Variant variant, String nameColumn) {
                 .table("product", "id")
                 .table("review", "product_id")
                 .table("brand", "id", select + " id from product where brand_id = any(?)")
+                .sweepBudget(0) // A repair would hide a missed change.
                 .pageSize(60)
                 .stream(stream -> stream.partitions(2));
         return variant == Variant.ONE_TABLE_LESS ? documents : documents.table("stock", "product_id");

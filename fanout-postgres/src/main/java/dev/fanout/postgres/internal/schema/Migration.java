@@ -62,6 +62,7 @@ record Migration(String version, String script, int checksum) {
         "V31__document_versions.sql",
         "V32__document_triggers.sql",
         "V33__document_watches.sql",
+        "V34__document_sweeps.sql",
     };
 
     static List<Migration> all() {

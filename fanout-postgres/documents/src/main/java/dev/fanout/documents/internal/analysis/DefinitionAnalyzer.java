@@ -126,7 +126,7 @@ public final class DefinitionAnalyzer {
                 List.copyOf(watches),
                 triggers,
                 fingerprint,
-                warnings(reads, watches),
+                ClockCheck.of(definition, view, reads, sql, tx).addWarning(definition, warnings(reads, watches)),
                 scope,
                 snapshot);
     }
@@ -293,7 +293,9 @@ public final class DefinitionAnalyzer {
         for (String name : definition.unwatched) {
             Optional<Relation> relation = catalog.relation(name);
             relation.ifPresent(table -> unwatched.add(table.oid()));
-            if (relation.isEmpty() && reads.stream().noneMatch(read -> isFunction(read, name))) {
+            if (relation.isEmpty()
+                    && !name.equals(ClockCheck.CLOCK)
+                    && reads.stream().noneMatch(read -> isFunction(read, name))) {
                 throw definition.refused("unwatched(..) names " + oneLine(name)
                         + ", which is neither a table nor a function of the query; correct the name");
             }

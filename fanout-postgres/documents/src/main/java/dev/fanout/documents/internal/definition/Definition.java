@@ -57,6 +57,10 @@ public final class Definition {
     public int pageSize = 500;
     public int refreshRate = Integer.MAX_VALUE;
     public double deletionLimit = 0.1;
+
+    @Nullable
+    public Double declaredSweepBudget;
+
     public UnaryOperator<StreamSpec> stream = UnaryOperator.identity();
 
     public Definition(String name) {
@@ -81,8 +85,17 @@ public final class Definition {
         copy.pageSize = pageSize;
         copy.refreshRate = refreshRate;
         copy.deletionLimit = deletionLimit;
+        copy.declaredSweepBudget = declaredSweepBudget;
         copy.stream = stream;
         return copy;
+    }
+
+    /** Returns the share of one connection's time that the sweep may use. A call of a loader may cost money. */
+    public double sweepBudget() {
+        if (declaredSweepBudget != null) {
+            return declaredSweepBudget;
+        }
+        return loader == null ? 0.02 : 0;
     }
 
     public String changesStream() {

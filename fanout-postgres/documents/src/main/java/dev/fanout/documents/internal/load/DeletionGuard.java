@@ -24,7 +24,8 @@ import java.util.Set;
  */
 public final class DeletionGuard {
 
-    private static final int FEW = 10;
+    /** So many deletions need no confirmation, unless no document would remain. */
+    public static final int FEW = 10;
 
     private record State(Set<String> held, boolean uncounted, long deleted, long documents, boolean bulk) {}
 
@@ -104,7 +105,7 @@ public final class DeletionGuard {
     }
 
     /** A replaced view takes effect at once, seconds before the monitor notices it. */
-    private boolean isPlanOutdated() throws SQLException {
+    public boolean isPlanOutdated() throws SQLException {
         return !plan.scope().read(sql, tx).equals(plan.snapshot())
                 || Sql.query(
                                 tx,

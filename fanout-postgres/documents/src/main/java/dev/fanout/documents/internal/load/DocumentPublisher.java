@@ -113,12 +113,13 @@ public final class DocumentPublisher {
     private void publishQuery(List<String> ids) throws SQLException {
         LoadStatements.Bound load = statements.load(ids);
         int limit = engine.settings().payloadBytes();
-        List<@Nullable Object> arguments = new ArrayList<>(load.arguments());
+        List<@Nullable Object> arguments = new ArrayList<>(List.of(context.name(), ids));
+        arguments.addAll(load.arguments());
         arguments.add(DocumentAppender.directBytes(context));
         addCommonArguments(arguments, ids);
         arguments.add(limit);
         execute(
-                sql.fill("publish-documents", Map.of("load", load.text())),
+                sql.fill("publish-documents", Map.of("clear", sql.get("sweep/clear-suspects"), "load", load.text())),
                 arguments,
                 Math.max(2, FETCH_BYTES / limit),
                 row -> {
@@ -131,14 +132,18 @@ public final class DocumentPublisher {
     }
 
     private void publishLoaded(List<String> ids, Map<String, Loaded> documents) throws SQLException {
-        List<@Nullable Object> arguments = new ArrayList<>();
+        List<@Nullable Object> arguments = new ArrayList<>(List.of(context.name(), ids));
         addCommonArguments(arguments, ids);
         arguments.add(documents.keySet());
         arguments.add(documents.values().stream().map(Loaded::tenant).toList());
         arguments.add(documents.values().stream()
                 .map(loaded -> Keys.hash(json(loaded), 16))
                 .toList());
-        execute(sql.get("publish-digests"), arguments, 0, row -> json(documents.get(row.getString("id"))));
+        execute(
+                sql.fill("publish-digests", Map.of("clear", sql.get("sweep/clear-suspects"))),
+                arguments,
+                0,
+                row -> json(documents.get(row.getString("id"))));
     }
 
     private static String json(@Nullable Loaded loaded) {

@@ -33,6 +33,8 @@ public final class LoadHistory {
     /** Exceeds the largest page, whose suspects must all fit. */
     private static final int MAX_SUSPECTS = 20_000;
 
+    private static final Duration SHAPE_VALIDITY = Duration.ofSeconds(10);
+
     /** What is known about a document that has timed out. */
     private static final class Suspect {
         long timedOutAt = System.nanoTime();
@@ -46,7 +48,7 @@ public final class LoadHistory {
     record Probe(@Nullable String failure) {}
 
     private final Supplier<Duration> handlerTimeout;
-    private final QueryShapes shapes = new QueryShapes();
+    private final QueryShapes shapes;
     private final Map<String, Suspect> suspects = new LinkedHashMap<>();
     private int batchSize = Integer.MAX_VALUE;
     private int successes;
@@ -56,11 +58,21 @@ public final class LoadHistory {
     private @Nullable String nextProbe;
 
     public LoadHistory(OpenDefinition context) {
-        this(() -> DocumentAppender.engine(context).settings().handlerTimeout());
+        this(context, SHAPE_VALIDITY);
+    }
+
+    /** Creates a history that keeps its choice between the forms of the query for the given time. */
+    public LoadHistory(OpenDefinition context, Duration shapeValidity) {
+        this(() -> DocumentAppender.engine(context).settings().handlerTimeout(), shapeValidity);
     }
 
     public LoadHistory(Supplier<Duration> handlerTimeout) {
+        this(handlerTimeout, SHAPE_VALIDITY);
+    }
+
+    private LoadHistory(Supplier<Duration> handlerTimeout, Duration shapeValidity) {
         this.handlerTimeout = handlerTimeout;
+        this.shapes = new QueryShapes(shapeValidity);
     }
 
     QueryShapes shapes() {

@@ -11,16 +11,20 @@ import java.util.concurrent.ConcurrentHashMap;
 final class QueryShapes {
 
     /** New indexes and statistics can change the answer. */
-    private static final Duration VALIDITY = Duration.ofSeconds(10);
+    private final Duration validity;
 
     private record Choice(DocumentQuery source, boolean perId, long madeAt) {}
 
     private final Map<Integer, Choice> choices = new ConcurrentHashMap<>();
 
+    QueryShapes(Duration validity) {
+        this.validity = validity;
+    }
+
     Optional<Boolean> isPerId(DocumentQuery source, int ids) {
         return Optional.ofNullable(choices.get(magnitude(ids)))
                 .filter(choice ->
-                        choice.source().equals(source) && System.nanoTime() - choice.madeAt() < VALIDITY.toNanos())
+                        choice.source().equals(source) && System.nanoTime() - choice.madeAt() < validity.toNanos())
                 .map(Choice::perId);
     }
 

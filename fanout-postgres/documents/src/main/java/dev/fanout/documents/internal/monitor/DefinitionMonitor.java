@@ -186,9 +186,13 @@ public final class DefinitionMonitor {
     }
 
     private List<Status.Problem> readProblems(Connection tx) throws SQLException {
+        return readProblems(tx, "read-problems");
+    }
+
+    private List<Status.Problem> readProblems(Connection tx, String statement) throws SQLException {
         return Sql.query(
                 tx,
-                sql.get("read-problems"),
+                sql.get(statement),
                 row -> new Status.Problem(
                         row.getString(1),
                         context.name(),
@@ -230,7 +234,11 @@ public final class DefinitionMonitor {
         Sql.run(tx, sql.get("trigger/check-access"), context.name());
     }
 
-    private void storeWarnings(Connection tx, List<Status.Problem> all) throws SQLException {
+    private void storeWarnings(Connection tx, List<Status.Problem> found) throws SQLException {
+        List<Status.Problem> all = new ArrayList<>(found);
+        if (context.definition().sweepBudget() > 0) {
+            all.addAll(readProblems(tx, "sweep/read-warnings"));
+        }
         Sql.run(
                 tx,
                 sql.get("store-warnings"),

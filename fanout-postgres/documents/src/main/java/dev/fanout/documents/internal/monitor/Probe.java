@@ -25,11 +25,18 @@ record Probe(String stamp, long hash, boolean due) {
         arguments.addAll(plan.scope().arguments());
         arguments.add(context.name());
         arguments.add(context.definition().resolvingChildren());
+        arguments.add(context.name());
         return Sql.query(
                         tx,
                         sql.fill(
                                 "probe-definition",
-                                Map.of("catalog", sql.get("read-catalog-state"), "coverage", sql.get("read-coverage"))),
+                                Map.of(
+                                        "catalog",
+                                        sql.get("read-catalog-state"),
+                                        "coverage",
+                                        sql.get("read-coverage"),
+                                        "sweep",
+                                        sql.get("sweep/read-warnings"))),
                         row -> new Probe(row.getString(1), row.getLong(2), row.getBoolean(3)),
                         arguments.toArray())
                 .get(0);

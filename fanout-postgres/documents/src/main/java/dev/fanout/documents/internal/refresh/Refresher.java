@@ -17,6 +17,8 @@ import dev.fanout.documents.internal.runtime.RefreshQueue;
 import dev.fanout.documents.internal.runtime.RefreshQueue.Job;
 import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.documents.internal.sweep.Sweeper;
+import dev.fanout.spi.internal.DocumentChanges;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
@@ -33,7 +35,7 @@ import java.util.Optional;
  * <p>The first step lists all ids with one query, whatever the shape of the view. Each further step publishes one page. A
  * refresh that may be caused by a wrong query collects its deletions, and decides at the end whether they are too many.
  */
-public final class Refresher implements Projection {
+public final class Refresher implements Projection, DocumentChanges.Sweep {
 
     /** A delivery starts no further step after this time, so that it delays neither a shutdown nor a handover. */
     private static final Duration LONGEST_RUN = Duration.ofMillis(250);
@@ -45,6 +47,7 @@ public final class Refresher implements Projection {
     private final DefinitionMonitor monitor;
     private final RefreshThrottle throttle;
     private final LoadHistory history;
+    private final Sweeper sweeper;
     private volatile String storedFingerprint = "";
 
     public Refresher(OpenDefinition context, DefinitionMonitor monitor) {
@@ -53,6 +56,12 @@ public final class Refresher implements Projection {
         this.history = new LoadHistory(context);
         this.sql = context.sql();
         this.throttle = new RefreshThrottle(context);
+        this.sweeper = new Sweeper(context);
+    }
+
+    @Override
+    public Duration sweep() {
+        return sweeper.step();
     }
 
     @Override

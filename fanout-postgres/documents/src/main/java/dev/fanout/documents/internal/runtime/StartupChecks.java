@@ -12,9 +12,13 @@ import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.util.List;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Runs the checks that a process makes only once, and installs the triggers. */
 final class StartupChecks {
+
+    private static final Logger LOG = LoggerFactory.getLogger(StartupChecks.class);
 
     private final OpenDefinition context;
     private final Definition definition;
@@ -35,6 +39,9 @@ final class StartupChecks {
             return true;
         });
         context.access().requireIfNew(plan);
+        plan.warnings().stream()
+                .filter(warning -> warning.kind().equals("document_clock"))
+                .forEach(warning -> LOG.warn("{} {}", warning.cause(), warning.remedy()));
         if (definition.installTriggers) {
             new TriggerWidening(context, plan).run();
             plan.triggers().forEach(new TriggerInstaller(context)::install);

@@ -122,6 +122,7 @@ public record FanoutProperties(
      * @param pageSize Number of documents that one query loads.
      * @param refreshRate Maximum number of documents that a refresh loads per second. By default no limit.
      * @param deletionLimit Share of all documents that a refresh may delete without confirmation.
+     * @param sweepBudget Share of one connection's time for comparing the documents with the tables. 0 turns that off.
      * @param partitions Number of partitions of the stream of documents.
      * @param history Events that stay in the history: all, latest, or a window such as 7d.
      */
@@ -138,6 +139,7 @@ public record FanoutProperties(
             @DefaultValue("500") int pageSize,
             @Nullable Integer refreshRate,
             @DefaultValue("0.1") double deletionLimit,
+            @DefaultValue("0.02") double sweepBudget,
             @DefaultValue("1") int partitions,
             @DefaultValue("latest") String history) {}
 

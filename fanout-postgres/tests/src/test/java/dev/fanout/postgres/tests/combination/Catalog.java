@@ -38,6 +38,7 @@ final class Catalog implements TransactionalProjection<Connection> {
     DocumentStream declare(FanoutBuilder<Connection> builder) {
         documents = Documents.of(STREAM)
                 .query(QUERY)
+                .sweepBudget(0)
                 .table("article", "id")
                 .installTriggers()
                 .declare(builder);

@@ -44,6 +44,7 @@ final class DocumentMapping {
         set(".page-size", from.pageSize(), Documents::pageSize);
         set(".refresh-rate", from.refreshRate(), Documents::refreshRate);
         set(".deletion-limit", from.deletionLimit(), Documents::deletionLimit);
+        set(".sweep-budget", from.sweepBudget(), Documents::sweepBudget);
         for (int i = 0; i < from.tables().size(); i++) {
             watch(".tables[" + i + "]", from.tables().get(i));
         }

@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.Append;
+import dev.fanout.EntityRef;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.function.ToLongBiFunction;
+import java.util.stream.Collectors;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The sweep repairs and reports what no recorded change explains, and nothing else. */
+@FanoutTest
+@Tag("long")
+class SweepTest {
+
+    private static final String QUERY = "select id, to_jsonb(100 / n) as document from item";
+
+    private final TestDatabase database;
+
+    SweepTest(TestDatabase database) {
+        this.database = database;
+    }
+
+    @BeforeEach
+    void createTable() {
+        Node.reset(database);
+        database.execute(
+                "create table item (id int primary key, n int default 1, until timestamptz default 'infinity');"
+                        + " insert into item select generate_series(1, 200)");
+    }
+
+    @Test
+    void unrecorded_writes_are_repaired_and_reported_for_a_while() {
+        try (Node node = start(items(QUERY))) {
+            executeUnseen(
+                    "update item set n = 2 where id = 1; delete from item where id = 2; insert into item values (0)");
+            Node.eventually(() -> assertThat(Node.stored(database)).isEqualTo(Node.rows(database, QUERY)));
+            awaitPasses(2);
+            assertThat(node.documents.sweepRepairs()).isEqualTo(3);
+            assertThat(node.documents.sweepAge()).isPresent();
+            assertThat(problems(node)).containsExactly("document_drift");
+
+            database.execute("update fanout.document_sweep set drift_at = drift_at - interval '10 minutes'");
+            assertThat(problems(node)).isEmpty();
+        }
+    }
+
+    @Test
+    void an_erased_document_stays_erased_and_a_failing_one_is_reported() {
+        try (Node node = start(items(QUERY))) {
+            node.fanout.erase(EntityRef.of("item", "1"));
+            executeUnseen("update item set n = 0 where id = 2");
+            awaitPasses(2);
+            assertThat(problems(node)).containsExactly("document_failed");
+            assertThat(Node.stored(database)).hasSize(199).doesNotContainKey("1");
+        }
+    }
+
+    @Test
+    void the_deletion_limit_applies_to_rows_that_vanish_near_the_end_of_a_pass() {
+        try (Node node = start(items(QUERY))) {
+            awaitPasses(1);
+            node.applied();
+        }
+        executeUnseen("delete from item where id > 50; update fanout.document_sweep set after_id = '85'");
+        try (Node node = start(items(QUERY).pageSize(30))) {
+            awaitPasses(3);
+            assertThat(Node.stored(database)).hasSize(200);
+            assertThat(node.documents.confirmDeletions()).isEqualTo(150);
+            node.applied();
+            assertThat(Node.stored(database)).hasSize(50);
+        }
+    }
+
+    @Test
+    void changes_behind_a_paused_resolver_are_not_drift() {
+        try (Node node = start(items(QUERY))) {
+            pause(node, "item.resolver");
+            database.execute("update item set n = 2 where id = 1; delete from item where id = 2");
+            assertWaitsFor(node, "item.resolver");
+        }
+    }
+
+    @Test
+    void events_behind_a_paused_child_are_not_drift() throws Exception {
+        Documents items = Documents.of("item")
+                .query(QUERY)
+                .events("edits", event -> List.of(1, 2))
+                .sweepBudget(1);
+        try (Node node = new Node(database.pool(6), items, builder -> builder.stream("edits", s -> s.entities("edit")))
+                .settled()) {
+            pause(node, "item.from.edits");
+            node.fanout.inTransaction(tx ->
+                    node.fanout.append(tx, Append.to(EntityRef.of("edit", "1")).eventJson("edited", "{}")));
+            database.execute("update item set n = 2 where id <= 2");
+            assertWaitsFor(node, "item.from.edits");
+        }
+    }
+
+    @Test
+    void the_passing_of_time_is_repaired_without_a_drift_warning() {
+        try (Node node = start(items(QUERY + " where until > now()"))) {
+            database.execute("update item set until = now() + interval '500 ms' where id = 1");
+            Node.eventually(() -> assertThat(Node.stored(database)).hasSize(199));
+            assertThat(problems(node)).containsExactly("document_clock");
+        }
+    }
+
+    @Test
+    void content_that_differs_on_every_load_is_reported_and_not_published() {
+        Documents items = items(
+                "select id, to_jsonb(case id when 1 then now()::text else random()::text end) as document from item");
+        try (Node node = start(items.unwatched("now"))) {
+            awaitPasses(1);
+            assertThat(problems(node)).containsExactly("document_unstable");
+            assertThat(node.documents.sweepRepairs()).isZero();
+        }
+    }
+
+    @Test
+    void content_that_differs_in_every_pass_is_published_twice() {
+        try (Node node = start(loaded((id, batch) -> id.equals("1") ? pass() + 1 : 0))) {
+            awaitPasses(5);
+            assertThat(problems(node)).contains("document_unstable");
+            assertThat(node.documents.sweepRepairs()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void content_that_depends_on_the_batch_is_not_drift() {
+        try (Node node = start(loaded((id, batch) -> batch.size() == 1 ? 1 : 0))) {
+            database.execute("update item set n = 2 where id = 1");
+            node.applied();
+            awaitPasses(4);
+            assertThat(problems(node)).containsExactly("document_unstable");
+            assertThat(node.documents.sweepRepairs()).isZero();
+        }
+    }
+
+    private void assertWaitsFor(Node node, String child) {
+        Node.eventually(() -> assertThat(number("cardinality(suspects)")).isEqualTo(2));
+        Awaitility.await()
+                .during(Duration.ofMillis(500))
+                .atMost(Node.PATIENCE)
+                .until(() -> number("cardinality(suspects)") == 2);
+        node.fanout.children().resume(child);
+        awaitPasses(1);
+        assertThat(problems(node)).isEmpty();
+        assertThat(node.documents.sweepRepairs()).isZero();
+    }
+
+    private void pause(Node node, String child) {
+        node.fanout.children().pause(child);
+        Node.eventually(
+                () -> assertThat(Node.rows(database, "select resource, owner from fanout.lag where owner is not null"))
+                        .doesNotContainKey("child/" + child + "/0"));
+    }
+
+    private static Documents items(String query) {
+        return watched(Documents.of("item").query(query));
+    }
+
+    private static Documents loaded(ToLongBiFunction<String, List<String>> content) {
+        return watched(Documents.of("item")
+                .loader(
+                        "select id from item",
+                        (ids, tx) -> ids.stream()
+                                .collect(Collectors.toMap(id -> id, id -> "[" + content.applyAsLong(id, ids) + "]"))));
+    }
+
+    private static Documents watched(Documents items) {
+        return items.table("item", "id").installTriggers().sweepBudget(1);
+    }
+
+    private Node start(Documents items) {
+        Node node = new Node(database.pool(6), items);
+        node.documents.awaitApplied("store", Node.PATIENCE);
+        return node;
+    }
+
+    /** The barrier of the wait makes the monitor store the warnings. */
+    private Set<String> problems(Node node) {
+        node.documents.awaitApplied("store", Node.PATIENCE);
+        return Node.rows(database, "select kind, cause from fanout.document_problems")
+                .keySet();
+    }
+
+    private void awaitPasses(int passes) {
+        long target = pass() + passes;
+        Node.eventually(() -> assertThat(pass())
+                .as(() -> Node.rows(database, "select definition, s from fanout.document_sweep s")
+                        .toString())
+                .isGreaterThanOrEqualTo(target));
+    }
+
+    private long pass() {
+        return number("pass");
+    }
+
+    private long number(String column) {
+        return Long.parseLong(database.text("select coalesce(max(" + column + "), 0) from fanout.document_sweep"));
+    }
+
+    private void executeUnseen(String sql) {
+        database.execute("set session_replication_role = replica; " + sql + "; reset session_replication_role");
+    }
+}
