@@ -2,6 +2,7 @@
 package dev.fanout.documents.internal.runtime;
 
 import dev.fanout.documents.internal.definition.Definition;
+import dev.fanout.documents.internal.definition.LoaderCall;
 import dev.fanout.documents.internal.sql.DriverModes;
 import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
@@ -41,7 +42,7 @@ public final class Transactions {
         Transactions transactions = new Transactions(definition, new Sql(definition.schema));
         Definition checked = definition.copy();
         checked.loader = (ids, tx) -> {
-            Map<String, ?> documents = loader.load(ids, tx);
+            Map<String, ?> documents = LoaderCall.run(definition.name, () -> loader.load(ids, tx));
             transactions.checkLoaderTables(tx);
             return documents;
         };

@@ -7,7 +7,7 @@ import dev.fanout.spring.boot.internal.HandlerChecks;
 import dev.fanout.spring.boot.internal.handlers.HandlerRegistry;
 import dev.fanout.spring.boot.internal.handlers.QueueConsumers;
 import dev.fanout.spring.boot.internal.handlers.SubscriberBeans;
-import dev.fanout.spring.boot.internal.transaction.TenancyWarnings;
+import dev.fanout.spring.boot.internal.transaction.HibernateWarnings;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -27,8 +27,8 @@ public final class FanoutHandlersAutoConfiguration {
     FanoutHandlersAutoConfiguration() {}
 
     @Bean
-    TenancyWarnings fanoutTenancyWarnings() {
-        return new TenancyWarnings();
+    HibernateWarnings fanoutHibernateWarnings() {
+        return new HibernateWarnings();
     }
 
     @Bean
@@ -58,7 +58,7 @@ public final class FanoutHandlersAutoConfiguration {
             ConfigurableListableBeanFactory factory,
             Fanout<?> fanout,
             FanoutProperties properties,
-            TenancyWarnings warnings) {
+            HibernateWarnings warnings) {
         warnings.reportTo(fanout);
         return new HandlerChecks(factory, fanout.codec(), warnings, properties.appendOnly());
     }

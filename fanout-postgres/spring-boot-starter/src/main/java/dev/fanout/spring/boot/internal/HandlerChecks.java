@@ -12,7 +12,7 @@ import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.spring.boot.internal.transaction.HibernateTenancy;
-import dev.fanout.spring.boot.internal.transaction.TenancyWarnings;
+import dev.fanout.spring.boot.internal.transaction.HibernateWarnings;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.sql.Connection;
@@ -35,7 +35,7 @@ public final class HandlerChecks implements SmartInitializingSingleton {
 
     private final ConfigurableListableBeanFactory beans;
     private final Codec codec;
-    private final TenancyWarnings warnings;
+    private final HibernateWarnings warnings;
     private final boolean appendOnly;
 
     /**
@@ -47,7 +47,7 @@ public final class HandlerChecks implements SmartInitializingSingleton {
      * @param appendOnly whether this process runs no handler
      */
     public HandlerChecks(
-            ConfigurableListableBeanFactory beans, Codec codec, TenancyWarnings warnings, boolean appendOnly) {
+            ConfigurableListableBeanFactory beans, Codec codec, HibernateWarnings warnings, boolean appendOnly) {
         this.beans = beans;
         this.codec = codec;
         this.warnings = warnings;
@@ -72,6 +72,7 @@ public final class HandlerChecks implements SmartInitializingSingleton {
         if (HibernateTenancy.isUsedBy(beans, name)
                 && beans.getBeanProvider(DeliveryContext.class).getIfAvailable() == null) {
             warnings.add(
+                    "hibernate_tenant",
                     name,
                     bean + " is correct only if it sets the tenant itself: " + HibernateTenancy.NO_TENANT,
                     HibernateTenancy.DEFINE_CONTEXT);

@@ -10,6 +10,7 @@ import dev.fanout.documents.Documents;
 import dev.fanout.spring.boot.FanoutCustomizer;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import dev.fanout.spring.boot.internal.transaction.HibernateTenancy;
+import dev.fanout.spring.boot.internal.transaction.HibernateWarnings;
 import jakarta.persistence.EntityManagerFactory;
 import java.sql.Connection;
 import java.util.ArrayList;
@@ -117,9 +118,17 @@ public final class DocumentRegistry implements FanoutCustomizer, SmartInitializi
 
     @Override
     public void afterSingletonsInstantiated() {
-        if (beanNames.isEmpty() && fromProperties.isEmpty()) {
-            return;
+        if (!beanNames.isEmpty() || !fromProperties.isEmpty()) {
+            openAll();
         }
+        // Also without a definition, because an audit in shadow mode can have a loader.
+        if (HibernateTenancy.PRESENT && hasOwnEngine(beans)) {
+            HibernateCacheBypass.install(
+                    beans, beans.getBeanProvider(HibernateWarnings.class).getIfAvailable(HibernateWarnings::new));
+        }
+    }
+
+    private void openAll() {
         Fanout<Connection> engine = engine();
         if (JPA_PRESENT) {
             Jpa.awaitSchema(beans);

@@ -28,7 +28,8 @@ public final class HibernateTenancy {
     /** The remedy for {@link #NO_TENANT}. */
     public static final String DEFINE_CONTEXT = "Define a DeliveryContext bean that sets the tenant";
 
-    private static final boolean PRESENT = isPresent("org.hibernate.SessionFactory")
+    /** Whether Hibernate and Spring ORM are on the class path. */
+    public static final boolean PRESENT = isPresent("org.hibernate.SessionFactory")
             && isPresent("org.springframework.orm.jpa.EntityManagerFactoryInfo");
 
     private HibernateTenancy() {}

@@ -94,8 +94,9 @@ final class TransactionManagers {
                 && HibernateTenancy.isUsedTransactionally(factory)) {
             throw new StartRefusedException(subject() + " cannot run: " + cause + ". " + remedy);
         }
-        beans.getBeanProvider(TenancyWarnings.class)
+        beans.getBeanProvider(HibernateWarnings.class)
                 .ifAvailable(warnings -> projections.forEach(name -> warnings.add(
+                        "hibernate_tenant",
                         name,
                         "the transactional projection '" + name
                                 + "' is correct only if it does not rely on Hibernate's tenant: " + cause,

@@ -17,12 +17,12 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
 
 /**
- * Shows handlers that may use Hibernate under the wrong tenant in the status, while this process runs. Such a handler may
- * also be correct, so the start is not refused. Starts a thread only if there is a warning. Thread-safe.
+ * Shows handlers and loaders that may read the wrong data through Hibernate in the status, while this process runs. Such code
+ * may also be correct, so it is not refused. Starts a thread only if there is a warning. Thread-safe.
  */
-public final class TenancyWarnings implements DisposableBean {
+public final class HibernateWarnings implements DisposableBean {
 
-    private static final Logger LOG = LoggerFactory.getLogger(TenancyWarnings.class);
+    private static final Logger LOG = LoggerFactory.getLogger(HibernateWarnings.class);
     private static final Duration INTERVAL = Duration.ofSeconds(30);
     private static final Duration VALIDITY = INTERVAL.multipliedBy(3);
     private static final int MAX_SUBJECT = 500;
@@ -30,13 +30,13 @@ public final class TenancyWarnings implements DisposableBean {
     private final Set<Problem> problems = new HashSet<>();
     private final CompletableFuture<Fanout<?>> engine = new CompletableFuture<>();
     private final ScheduledExecutorService reporter = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread thread = new Thread(task, "fanout-tenancy-warnings");
+        Thread thread = new Thread(task, "fanout-hibernate-warnings");
         thread.setDaemon(true);
         return thread;
     });
 
     /** Creates the reporter without an engine, because the engine's own start can add a warning. */
-    public TenancyWarnings() {}
+    public HibernateWarnings() {}
 
     /**
      * Starts reporting.
@@ -50,14 +50,15 @@ public final class TenancyWarnings implements DisposableBean {
     /**
      * Logs a warning once, and keeps it in the status.
      *
-     * @param subject the name of the bean or child
+     * @param kind the kind of problem
+     * @param subject the name of the bean, child or documents
      * @param cause what can go wrong
      * @param remedy what ends the warning
      */
     @SuppressWarnings("FutureReturnValueIgnored") // report handles its failures
-    public synchronized void add(String subject, String cause, String remedy) {
+    public synchronized void add(String kind, String subject, String cause, String remedy) {
         String shortened = subject.substring(0, Math.min(subject.length(), MAX_SUBJECT));
-        Problem problem = new Problem("hibernate_tenant", shortened, Severity.WARNING, cause, remedy);
+        Problem problem = new Problem(kind, shortened, Severity.WARNING, cause, remedy);
         if (problems.add(problem)) {
             LOG.warn("{}. {}", FanoutException.oneLine(cause), remedy);
             engine.thenAccept(fanout -> reporter.scheduleWithFixedDelay(

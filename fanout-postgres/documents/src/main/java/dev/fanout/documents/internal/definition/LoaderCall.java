@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.definition;
+
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+
+/** Marks the thread that runs a Java loader, so that the Spring Boot starter can bypass Hibernate's cache for it. */
+public final class LoaderCall {
+
+    private static final ThreadLocal<String> CURRENT = new ThreadLocal<>();
+
+    private LoaderCall() {}
+
+    /** Returns the name of the documents that this thread is loading, or null outside a loader. */
+    public static @Nullable String current() {
+        return CURRENT.get();
+    }
+
+    /** Runs the loader of the named documents. */
+    public static <R> R run(String documents, Callable<R> loader) throws Exception {
+        String outer = CURRENT.get();
+        CURRENT.set(documents);
+        try {
+            return loader.call();
+        } finally {
+            CURRENT.set(outer);
+        }
+    }
+}
