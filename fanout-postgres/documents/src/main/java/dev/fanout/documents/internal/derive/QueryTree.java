@@ -75,6 +75,29 @@ public final class QueryTree {
         return texts.containsKey(field) ? Integer.parseInt(text(field)) : 0;
     }
 
+    String type() {
+        return type;
+    }
+
+    /** Returns an object id, which can exceed an {@code int}. */
+    long oid(String field) {
+        return texts.containsKey(field) ? Long.parseLong(text(field)) : 0;
+    }
+
+    /** Returns a name without its escapes. */
+    String name(String field) {
+        return text(field).replaceAll("(?s)\\\\(.)", "$1");
+    }
+
+    boolean has(String field) {
+        return !nodes(field).isEmpty();
+    }
+
+    /** Returns the first node of a field that must have one. */
+    QueryTree node(String field) {
+        return nodes(field).get(0);
+    }
+
     public boolean flag(String field) {
         return text(field).equals("true");
     }

@@ -1,0 +1,248 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.derive;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Recognizes the calls that a lookup may repeat: those that are strict and immutable, and cannot fail on any row. The
+ * catalogs do not record the last property, so the functions are listed here.
+ */
+final class Functions {
+
+    private static final Set<String> ON_TEXT = Set.of(
+            "lower",
+            "upper",
+            "initcap",
+            "casefold",
+            "btrim",
+            "ltrim",
+            "rtrim",
+            "md5",
+            "left",
+            "right",
+            "replace",
+            "reverse",
+            "translate",
+            "length",
+            "char_length");
+
+    /** These are safe if all further arguments are constants, and the numbers among them are positive. */
+    private static final Set<String> WITH_CONSTANTS =
+            Set.of("split_part", "substr", "substring", "lpad", "rpad", "string_to_array");
+
+    private static final Pattern JSON_ACCESS =
+            Pattern.compile("jsonb_(object_field|array_element|extract_path)(_text)?");
+
+    /** A call with its operands, which exclude constants. The builder takes one term of the same row for each. */
+    record Call(List<Expression> operands, Builder builder) {}
+
+    @FunctionalInterface
+    interface Builder {
+        /** Returns null if the call is not safe for the terms' types. */
+        @Nullable
+        Term build(List<Term> terms);
+    }
+
+    private final Catalog catalog;
+    private final Conversions conversions;
+
+    Functions(Catalog catalog, Conversions conversions) {
+        this.catalog = catalog;
+        this.conversions = conversions;
+    }
+
+    /** Returns null unless the expression is a known call that is null whenever one of its operands is. */
+    @Nullable
+    Call call(Expression expression) {
+        QueryTree node = expression.node();
+        return switch (node.type()) {
+            case "RELABELTYPE", "COERCEVIAIO", "COERCETODOMAIN" ->
+                cast(expression.child("arg"), node.oid("resulttype"));
+            case "OPEXPR" -> operator(expression);
+            case "FUNCEXPR" -> node.flag("funcvariadic") ? null : function(expression);
+            default -> null;
+        };
+    }
+
+    @Nullable
+    Constant constant(Expression expression) {
+        Expression value = expression.unlabeled();
+        return value.is("CONST") ? Constant.read(catalog, value.node()) : null;
+    }
+
+    /** Returns a term for the elements of an array. */
+    @Nullable
+    Term elements(Term array) {
+        return array.type().element() == 0 || array.elements() != null || array.groupedBy() != null
+                ? null
+                : array.element(
+                        "pg_catalog.unnest(" + array.sql() + ")",
+                        catalog.type(array.type().element()));
+    }
+
+    private Call cast(Expression operand, long type) {
+        SqlType to = catalog.type(type);
+        // The operators of enums and ranges take pseudo-types.
+        return new Call(
+                List.of(operand),
+                terms -> to.category().equals("P") ? terms.get(0) : conversions.cast(terms.get(0), to));
+    }
+
+    private @Nullable Call operator(Expression call) {
+        Catalog.Operator operator = catalog.operator(call.node().oid("opno"));
+        String function = catalog.function(operator.function());
+        SqlType result = catalog.type(call.node().oid("opresulttype"));
+        if (function.matches("textcat|textanycat|anytextcat")) {
+            return withArguments(call, this::concatenate);
+        }
+        if (function.matches("int[248]+(pl|mi|mul)")) {
+            return withArguments(
+                    call,
+                    terms -> combine(
+                            terms,
+                            conversions.arithmetic(
+                                    terms.get(0).sql(),
+                                    operator.name(),
+                                    terms.get(1).sql(),
+                                    result),
+                            result));
+        }
+        if (function.matches("int[248]um")) {
+            return withArguments(
+                    call,
+                    terms -> combine(
+                            terms, conversions.arithmetic("0", "-", terms.get(0).sql(), result), result));
+        }
+        if (JSON_ACCESS.matcher(function).matches()
+                || (function.matches("int[248]+(div|mod)") && hasSafeConstants(call))) {
+            return withArguments(
+                    call,
+                    terms -> combine(
+                            terms,
+                            "(" + terms.get(0).sql() + " " + operator.name() + " "
+                                    + terms.get(1).sql() + ")",
+                            result));
+        }
+        return null;
+    }
+
+    private @Nullable Call function(Expression call) {
+        String name = catalog.function(call.node().oid("funcid"));
+        List<Expression> arguments = call.children("args");
+        SqlType result = catalog.type(call.node().oid("funcresulttype"));
+        if (name.matches("int[248]|numeric|float8|text|date") && arguments.size() == 1) {
+            return cast(arguments.get(0), result.oid());
+        }
+        if (name.equals("unnest")) {
+            return new Call(arguments, terms -> elements(terms.get(0)));
+        }
+        if (name.matches("jsonb_array_elements(_text)?")) {
+            return new Call(arguments, terms -> jsonElements(name, terms.get(0), result));
+        }
+        if (name.matches("concat(_ws)?")
+                && arguments.stream().allMatch(each -> constant(each) != null || each.isNeverNull())) {
+            return withArguments(call, terms -> concat(name, terms));
+        }
+        if (ON_TEXT.contains(name) || (WITH_CONSTANTS.contains(name) && hasSafeConstants(call))) {
+            return withArguments(
+                    call, terms -> terms.get(0).type().isText() ? invoke(call, name, terms, result) : null);
+        }
+        if (name.matches("date_trunc|timezone")
+                && result.is("timestamp without time zone")
+                && constant(arguments.get(0)) != null) {
+            return withArguments(call, terms -> invoke(call, name, terms, result));
+        }
+        return null;
+    }
+
+    private boolean hasSafeConstants(Expression call) {
+        return call.children("args").stream().skip(1).allMatch(argument -> {
+            Constant constant = constant(argument);
+            return constant != null && (constant.isPositive() || constant.type().isText());
+        });
+    }
+
+    /** Returns a call whose builder receives all arguments, including the constants. */
+    private @Nullable Call withArguments(Expression call, Builder builder) {
+        List<Expression> arguments = call.children("args");
+        List<Expression> operands =
+                arguments.stream().filter(each -> constant(each) == null).toList();
+        if (operands.isEmpty()) {
+            return null;
+        }
+        return new Call(operands, terms -> {
+            List<Term> all = new ArrayList<>();
+            for (Expression argument : arguments) {
+                Constant constant = constant(argument);
+                all.add(
+                        constant == null
+                                ? terms.get(operands.indexOf(argument))
+                                : Term.constant(terms.get(0).use(), constant.sql(), constant.type()));
+            }
+            return builder.build(all);
+        });
+    }
+
+    private @Nullable Term invoke(Expression call, String name, List<Term> terms, SqlType result) {
+        long collation = call.node().oid("inputcollid");
+        String arguments = terms.stream()
+                .map(term -> term.sql() + (term.columns().isEmpty() ? "" : conversions.collate(term, collation)))
+                .collect(Collectors.joining(", "));
+        return combine(terms, "pg_catalog." + name + "(" + arguments + ")", result);
+    }
+
+    private @Nullable Term concat(String name, List<Term> terms) {
+        // Unlike a cast to text, concat keeps the padding of char(n).
+        if (terms.stream().anyMatch(term -> term.type().is("bpchar"))) {
+            return null;
+        }
+        return concatenate(
+                name.equals("concat")
+                        ? terms
+                        : terms.stream()
+                                .skip(1)
+                                .flatMap(term -> Stream.of(terms.get(0), term))
+                                .skip(1)
+                                .toList());
+    }
+
+    private @Nullable Term concatenate(List<Term> terms) {
+        List<String> texts = new ArrayList<>();
+        for (Term term : terms) {
+            Term text = conversions.cast(term, SqlType.TEXT);
+            if (text == null) {
+                return null;
+            }
+            // Two explicit collations would conflict.
+            texts.add(text.sql().contains(" collate ") ? text.sql() + " collate pg_catalog.\"default\"" : text.sql());
+        }
+        return combine(terms, "(" + String.join(" || ", texts) + ")", SqlType.TEXT);
+    }
+
+    private static @Nullable Term jsonElements(String function, Term json, SqlType result) {
+        return json.elements() != null || json.groupedBy() != null
+                ? null
+                : json.element(
+                        "pg_catalog." + function + "(case when jsonb_typeof(" + json.sql() + ") = 'array' then "
+                                + json.sql() + " end)",
+                        result);
+    }
+
+    /** A function could tell apart the values of one group, and several operands must come from one row. */
+    private static @Nullable Term combine(List<Term> terms, String sql, SqlType result) {
+        List<Term> operands =
+                terms.stream().filter(term -> !term.columns().isEmpty()).toList();
+        if (terms.stream().anyMatch(term -> term.groupedBy() != null)
+                || (operands.size() > 1
+                        && operands.stream().anyMatch(term -> term.loose() || term.elements() != null))) {
+            return null;
+        }
+        return (operands.isEmpty() ? terms : operands).get(0).computed(sql, result);
+    }
+}
