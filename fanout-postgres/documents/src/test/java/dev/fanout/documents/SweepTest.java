@@ -118,7 +118,7 @@ class SweepTest {
     @Test
     void content_that_differs_on_every_load_is_reported_and_not_published() {
         Documents items = items(
-                "select id, to_jsonb(case id when 1 then now()::text else random()::text end) as document from item");
+                "select id, to_jsonb(case id when 1 then now()::text else floor(20 * random())::text end) as document from item");
         try (Node node = start(items.unwatched("now"))) {
             awaitPasses(1);
             assertThat(problems(node)).containsExactly("document_unstable");
@@ -143,6 +143,45 @@ class SweepTest {
             awaitPasses(4);
             assertThat(problems(node)).containsExactly("document_unstable");
             assertThat(node.documents.sweepRepairs()).isZero();
+        }
+    }
+
+    @Test
+    void a_paused_sweep_resumes_and_finds_many_composite_ids_with_tenants() {
+        String query =
+                "select id::text collate \"POSIX\" as code, id, 't' || n as tenant, to_jsonb(id) as document from item";
+        Documents items = Documents.of("item")
+                .query(query)
+                .idColumns("code", "id")
+                .table("item", "id", "select i::text, i from unnest(?::int[]) i")
+                .installTriggers()
+                .pageSize(30)
+                .sweepBudget(1);
+        try (Node node = start(items)) {
+            pause(node, "item.refresher");
+            executeUnseen("insert into item select generate_series(201, 260); update item set n = 2 where id = 1");
+            node.applied();
+            assertThat(node.documents.sweepRepairs()).isZero();
+
+            node.fanout.children().resume("item.refresher");
+            Node.eventually(() -> assertThat(Node.stored(database)).hasSize(260).containsKeys("t2/1:1", "t1/260:260"));
+        }
+    }
+
+    @Test
+    void a_migration_or_a_disabled_trigger_is_not_drift() {
+        try (Node node = start(items(QUERY))) {
+            pause(node, "item.resolver");
+            database.execute(
+                    "alter table item disable trigger user; update item set n = 2 where id = 1; alter table item enable trigger user");
+            Node.eventually(
+                    () -> assertThat(number("cardinality(suspects) + repairs")).isOne());
+            database.execute("alter table item alter n type int using n + 3");
+            Node.eventually(() -> assertThat(number("cardinality(suspects)")).isEqualTo(200));
+            node.fanout.children().resume("item.resolver");
+            node.applied();
+            awaitPasses(1);
+            assertThat(problems(node)).isEmpty();
         }
     }
 

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Publishes the suspects that remain after a check, unless they are unstable or absent. Used for one transaction. */
@@ -51,17 +52,17 @@ final class DriftRepair {
         boolean mayVary = clock.readsClock() || clock.isVolatile() || tx.definition().loader != null;
         for (SuspectCheck.Suspect suspect : suspects) {
             if (!SweepTransaction.ERASED.equals(stored.get(suspect.found().id()))) {
-                classify(suspect, mayVary);
+                classify(suspect, mayVary, clock.isVolatile());
             }
         }
-        compareWithEarlierPasses();
+        compareWithEarlierPasses(clock.isVolatile() && !(unstable.isEmpty() && inconsistent.isEmpty()));
         List<String> repaired = tx.publish(stale, false);
         String drifted = first(repaired.isEmpty() ? absent : repaired);
         tx.run("record-results", repaired.size(), expected ? null : drifted, first(unstable), tx.name());
         return true;
     }
 
-    private void classify(SuspectCheck.Suspect suspect, boolean mayVary) {
+    private void classify(SuspectCheck.Suspect suspect, boolean mayVary, boolean isVolatile) {
         Difference found = suspect.found();
         Difference first = suspect.first();
         Difference second = suspect.second();
@@ -76,7 +77,8 @@ final class DriftRepair {
         } else if (second.loaded() == null) {
             absent.add(id);
             remembered.put(id, "");
-        } else if (!first.equals(found) && !first.equals(second)) {
+        } else if (Stream.of(found, first, second).distinct().count() > (isVolatile ? 1 : 2)) {
+            // Without a volatile function, a second value is more likely another unrecorded write.
             unstable.add(id);
         } else if (mayVary) {
             remembered.put(id, second.loaded());
@@ -85,8 +87,12 @@ final class DriftRepair {
         }
     }
 
-    /** Recognizes content that changes more slowly than a check runs, such as the time in seconds. */
-    private void compareWithEarlierPasses() throws SQLException {
+    /**
+     * Recognizes content that changes more slowly than a check runs, such as the time in seconds.
+     *
+     * @param random whether other documents have random content, so that equal loads may be a coincidence
+     */
+    private void compareWithEarlierPasses(boolean random) throws SQLException {
         record Streak(String id, int passes, boolean sameContent) {}
         Set<String> deletions = Set.copyOf(absent);
         List<Streak> streaks = tx.query(
@@ -103,7 +109,8 @@ final class DriftRepair {
                     unstable.add(streak.id());
                 }
             } else if (!deletions.contains(streak.id())) {
-                (persistent && !streak.sameContent() ? unstable : stale).add(streak.id());
+                boolean stable = random ? persistent && streak.sameContent() : !persistent || streak.sameContent();
+                (stable ? stale : unstable).add(streak.id());
             }
         }
     }
