@@ -19,6 +19,8 @@ import dev.fanout.internal.rebuild.RebuildPlanner;
 import dev.fanout.internal.retention.HistoryRules;
 import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.internal.runtime.AsyncCalls;
+import dev.fanout.internal.topology.DeclarationMapper;
+import dev.fanout.internal.topology.DeliveryGaps;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Layout;
@@ -28,6 +30,7 @@ import dev.fanout.spi.RebuildRequests.Answer;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.DocumentOperations;
 import dev.fanout.spi.internal.HistoryPolicies;
+import dev.fanout.spi.internal.engine.ChildBackfills;
 import dev.fanout.spi.internal.engine.DirectAppends;
 import java.time.Duration;
 import java.util.Arrays;
@@ -47,7 +50,7 @@ import java.util.function.Consumer;
  *
  * @param <T> the store's transaction handle
  */
-public final class DefaultRebuilds<T> implements Rebuilds<T>, DirectAppends<T> {
+public final class DefaultRebuilds<T> implements Rebuilds<T>, DirectAppends<T>, ChildBackfills {
 
     private static final long POLL_INTERVAL = Duration.ofMillis(200).toNanos();
     private static final Duration LONGEST_REQUEST = Duration.ofDays(1);
@@ -100,6 +103,22 @@ public final class DefaultRebuilds<T> implements Rebuilds<T>, DirectAppends<T> {
                 .begin(new RebuildPlanner<>(store, engine.engineConfig(), engine.childRegistry()).order(child, how));
         engine.changed();
         return store.history().latest(child).orElseThrow();
+    }
+
+    @Override
+    public void backfill(int attachment) {
+        Store<T> store = engine.requireOpen();
+        Layout layout = store.leases().survey().layout();
+        for (Layout.Attachment child : layout.attachments()) {
+            if (child.no() == attachment) {
+                String epoch = EPOCH_PREFIX
+                        + DeclarationMapper.epoch(store.platform())
+                        + DeliveryGaps.epochSuffix(store, layout, child, false);
+                History.Order order = new History.Order(child.child(), Rebuild.Form.IN_PLACE, false, false, epoch);
+                DocumentOperations.of(store).orElseThrow().beginBackfill(order, attachment);
+                engine.changed();
+            }
+        }
     }
 
     private static Set<Option> optionSet(Option... options) {

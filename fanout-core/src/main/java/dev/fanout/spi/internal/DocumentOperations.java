@@ -4,6 +4,7 @@ package dev.fanout.spi.internal;
 import dev.fanout.Inspector.DocumentFailure;
 import dev.fanout.Inspector.DocumentRefresh;
 import dev.fanout.Inspector.DocumentStatus;
+import dev.fanout.spi.History;
 import dev.fanout.spi.Store;
 import java.util.List;
 import java.util.Optional;
@@ -35,6 +36,9 @@ public interface DocumentOperations {
      * @throws dev.fanout.StartRefusedException if there are more than {@code atMost}; none is released
      */
     long confirmDeletions(String definition, long atMost);
+
+    /** Runs {@link History#begin} if the child still has this attachment number. */
+    void beginBackfill(History.Order order, int attachment);
 
     /** Cancels a requested refresh, and returns whether there was one. */
     boolean cancelRefresh(long refresh);

@@ -212,7 +212,8 @@ public final class DocumentStream {
 
     /**
      * Waits until a child has applied the effects of all changes that were committed before this call, of the
-     * backfill, and of every refresh that was requested before this call.
+     * backfill, and of every refresh that was requested before this call. Also waits until a new self-gated child has
+     * received the earlier documents.
      *
      * @param child a child of the documents' stream, or of a stream below it
      * @param timeout the maximum time to wait, while the database responds

@@ -258,6 +258,17 @@ public final class Documents {
     }
 
     /**
+     * Names children that need not mirror the documents, such as one that only sends notifications. fanout does not backfill
+     * them, and does not warn that they lack earlier documents or that their filter can reject updates and deletions.
+     *
+     * @param children children of the documents' stream, or of a stream below it, in any process
+     * @return the definition
+     */
+    public Documents partialChildren(String... children) {
+        return with(copy -> copy.partialChildren.addAll(texts("partialChildren", List.of(children))));
+    }
+
+    /**
      * Lets the query read tables without triggers, or call functions that fanout cannot look into.
      *
      * @param names tables that never change or that {@linkplain #events events} cover, and functions that read no other

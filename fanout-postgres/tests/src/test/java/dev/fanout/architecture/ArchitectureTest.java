@@ -215,6 +215,7 @@ class ArchitectureTest {
             "derive",
             "analysis",
             "runtime",
+            "children",
             "load",
             "monitor",
             "sweep",

@@ -1,10 +1,11 @@
 -- Returns the catalog stamp, a hash of all else that the periodic check compares, and whether that check has work to schedule.
--- Parameters: 1 definition · those of read-catalog-state.sql · those of read-coverage.sql · definition
+-- Parameters: 1 definition · those of read-catalog-state.sql · those of read-coverage.sql · definition · definition
 -- Locks: none
 with p (name) as (select ?::text)
 select (select c.stamp from (${catalog}) c),
        pg_catalog.hashtextextended(concat(
            array(select c.token from (${coverage}) c order by 1),
+           array(select c::text from (${children}) c),
            (select row(d.fingerprint, d.coverage, d.catalog_state, d.nodes) from ${schema}.document_definition d where d.name = p.name),
            array(select s::text from ${schema}.document_source s where s.definition = p.name order by 1),
            array(select f::text from ${schema}.document_problems f where f.definition = p.name order by 1),

@@ -9,6 +9,8 @@ import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.postgres.internal.rebuild.RebuildTransitions;
+import dev.fanout.spi.History;
 import dev.fanout.spi.internal.DocumentOperations;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -19,7 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Uses only the public views and functions of documents, so the reader role can read and the runner role can act. */
+/** Reads only the public views of documents, so the reader role can read. The runner role can act. */
 public final class PostgresDocumentOperations implements DocumentOperations {
 
     private final StoreContext storeContext;
@@ -120,6 +122,11 @@ public final class PostgresDocumentOperations implements DocumentOperations {
             }
             return held;
         });
+    }
+
+    @Override
+    public void beginBackfill(History.Order order, int attachment) {
+        new RebuildTransitions(storeContext).beginIfAttached(order, attachment);
     }
 
     @Override

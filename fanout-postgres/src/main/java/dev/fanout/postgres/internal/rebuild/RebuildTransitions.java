@@ -20,6 +20,7 @@ import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Upstream;
 import dev.fanout.spi.internal.RebuildProblems;
+import dev.fanout.spi.internal.engine.ChildBackfills;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * Starts, completes and cancels rebuilds by creating, swapping and removing attachments. Each transition is one durable
  * transaction with the usual lock order: stream, attachments, leases.
  */
-final class RebuildTransitions {
+public final class RebuildTransitions {
 
     /** The maximum lag of a new generation at which a switch is attempted. */
     private static final long MAX_SWITCH_LAG = 1_000;
@@ -46,7 +47,7 @@ final class RebuildTransitions {
     private final Statements statements;
     private final AttachStatements attachStatements;
 
-    RebuildTransitions(StoreContext storeContext) {
+    public RebuildTransitions(StoreContext storeContext) {
         this.storeContext = storeContext;
         this.connectionRunner = storeContext.connectionRunner();
         this.statements = storeContext.statements();
@@ -54,7 +55,7 @@ final class RebuildTransitions {
     }
 
     private record LockedChild(
-            int attachment, boolean paused, @Nullable String rebuilding, boolean cancelled) {}
+            int attachment, boolean paused, @Nullable String rebuilding, boolean cancelled, String epoch) {}
 
     private record BackfillTarget(int attachment, int generation) {}
 
@@ -63,6 +64,17 @@ final class RebuildTransitions {
         String channel = storeContext.channelNames().released();
         return connectionRunner.<Boolean, RuntimeException>transaction(
                 "rebuilding " + order.child(), connection -> start(connection, order, events, channel));
+    }
+
+    /** Starts a rebuild if the child still has this attachment number. */
+    public void beginIfAttached(Order order, int attachment) {
+        long events = countEvents();
+        String channel = storeContext.channelNames().released();
+        connectionRunner.<Boolean, RuntimeException>transaction("backfilling " + order.child(), connection -> {
+            update(connection, "jdbc/begin-open");
+            LockedChild child = lock(connection, order.child());
+            return child != null && child.attachment() == attachment && start(connection, order, events, channel);
+        });
     }
 
     /** Starts a rebuild and answers its request, or rolls back and returns false if the request is not pending. */
@@ -97,6 +109,14 @@ final class RebuildTransitions {
     private boolean start(Connection connection, Order order, long events, String channel) throws SQLException {
         update(connection, "jdbc/begin-open");
         LockedChild child = lock(connection, order.child());
+        // An automatic backfill yields: it must not make a caller's rebuild fail or skip reset().
+        if (child != null
+                && order.form() != Form.DRILL
+                && Form.IN_PLACE.name().equals(child.rebuilding())
+                && child.epoch().startsWith(ChildBackfills.EPOCH_PREFIX)) {
+            attachStatements.cancelRebuild(connection, order.child());
+            child = lock(connection, order.child());
+        }
         if (child == null || !canStart(order, child)) {
             refuseIfDetached(order, child);
             return false;
@@ -131,7 +151,8 @@ final class RebuildTransitions {
             Parameters.of(statement).add(child);
             try (ResultSet row = statement.executeQuery()) {
                 return row.next()
-                        ? new LockedChild(row.getInt(1), row.getBoolean(2), row.getString(3), row.getBoolean(4))
+                        ? new LockedChild(
+                                row.getInt(1), row.getBoolean(2), row.getString(3), row.getBoolean(4), row.getString(5))
                         : null;
             }
         }

@@ -3,6 +3,7 @@
 -- and start at 0.
 -- A child that starts at the beginning reads the first partition set, and any other child the current one. In a set that has ended, every
 -- child starts at the tail.
+-- The key 'new' lets the documents module backfill the child. Earlier releases do not write it, so an upgrade replays nothing.
 -- Parameters: child, stream name, target stream name or null, epoch, kind, delay in microseconds, from the beginning?, filter or
 --   null, store generation, from the beginning?
 -- Reads: stream, log, entity · Writes: attachment, cursor · Locks: waits for an uncommitted attachment of the same child
@@ -10,7 +11,8 @@
 with ${include:ended-sets}, attached as (
     insert into ${schema}.attachment (child, stream, target, epoch, kind, delay, declared, generation, last_entity, reading_set)
     select d.child, s.no, t.no, d.epoch, d.kind, d.delay * interval '1 microsecond',
-           pg_catalog.jsonb_strip_nulls(pg_catalog.jsonb_build_object('fromBeginning', d.from_beginning, 'filter', d.filter)),
+           pg_catalog.jsonb_strip_nulls(pg_catalog.jsonb_build_object('fromBeginning', d.from_beginning, 'filter', d.filter,
+                                                                      'new', true)),
            d.generation, coalesce((select e.no from ${schema}.entity e order by e.no desc limit 1), 0),
            case when d.from_beginning then 0 else pg_catalog.cardinality(s.sealed_sets) end
       from (values (?, ?, ?::text, ?, ?, ?::bigint, ?::boolean, ?::text, ?::integer))

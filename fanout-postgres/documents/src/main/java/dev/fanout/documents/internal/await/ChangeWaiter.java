@@ -13,6 +13,7 @@ import dev.fanout.Rebuild;
 import dev.fanout.Status;
 import dev.fanout.documents.internal.analysis.CatalogReader;
 import dev.fanout.documents.internal.capture.TriggerScript;
+import dev.fanout.documents.internal.children.ChildMonitor;
 import dev.fanout.documents.internal.definition.Definition;
 import dev.fanout.documents.internal.resolve.ChangeResolver;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
@@ -96,6 +97,7 @@ public final class ChangeWaiter {
         }
         Applied refreshed = awaitResolved() ? awaitRefreshes(true) : Applied.TIMED_OUT;
         if (refreshed == Applied.TIMED_OUT
+                || !awaitChildBackfill()
                 || !awaitLane(context.name())
                 || !path.stream().allMatch(this::awaitHead)) {
             return Applied.TIMED_OUT;
@@ -127,6 +129,9 @@ public final class ChangeWaiter {
         if (refreshed != Applied.APPLIED) {
             return refreshed;
         }
+        if (!awaitChildBackfill()) {
+            return Applied.TIMED_OUT;
+        }
         Known known = known(id);
         if (known.failing()) {
             return Applied.PARKED;
@@ -145,6 +150,11 @@ public final class ChangeWaiter {
         Appended.Id event = new Appended.Id(newest.get(0).id(), newest.get(0).version());
         return fanout.awaitApplied(
                 path.get(path.size() - 1), new Appended(entity, List.of(event), Set.of(context.name()), false), left());
+    }
+
+    /** A new child's cursor is at the head before it has any document. */
+    private boolean awaitChildBackfill() {
+        return poll(() -> !ChildMonitor.awaitsBackfill(context, path.get(path.size() - 1)));
     }
 
     private Known known(String id) {

@@ -39,6 +39,7 @@ public final class Definition {
     public final List<String> unwatched = new ArrayList<>();
     public final List<String> refreshAllOn = new ArrayList<>();
     public final Map<String, List<String>> columns = new LinkedHashMap<>();
+    public final List<String> partialChildren = new ArrayList<>();
     public String schema = "fanout";
 
     @Nullable
@@ -74,6 +75,7 @@ public final class Definition {
         copy.unwatched.addAll(unwatched);
         copy.refreshAllOn.addAll(refreshAllOn);
         copy.columns.putAll(columns);
+        copy.partialChildren.addAll(partialChildren);
         copy.schema = schema;
         copy.view = view;
         copy.query = query;

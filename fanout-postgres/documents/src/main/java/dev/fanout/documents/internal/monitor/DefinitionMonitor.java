@@ -6,6 +6,7 @@ import dev.fanout.Status;
 import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
 import dev.fanout.documents.internal.capture.InstalledTrigger;
 import dev.fanout.documents.internal.capture.TriggerScript;
+import dev.fanout.documents.internal.children.ChildMonitor;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.runtime.RefreshQueue;
 import dev.fanout.documents.internal.runtime.TriggerWidening;
@@ -33,6 +34,7 @@ public final class DefinitionMonitor {
 
     private final OpenDefinition context;
     private final Sql sql;
+    private final ChildMonitor children;
     private volatile List<Status.Problem> problems = List.of();
     private volatile long checkedAt = System.nanoTime() - RECENT.toNanos();
 
@@ -47,6 +49,7 @@ public final class DefinitionMonitor {
     public DefinitionMonitor(OpenDefinition context) {
         this.context = context;
         this.sql = context.sql();
+        this.children = new ChildMonitor(context);
     }
 
     /**
@@ -105,6 +108,7 @@ public final class DefinitionMonitor {
             return;
         }
         checked = null;
+        boolean backfillsStarted = children.check();
         Optional<Probe> after;
         boolean widened;
         do {
@@ -117,7 +121,7 @@ public final class DefinitionMonitor {
             widened = new TriggerWidening(context, plan).run();
             after = context.call(tx -> reconcile(tx, plan));
         } while (after.isEmpty());
-        checked = widened && after.get().equals(before) ? before : null;
+        checked = backfillsStarted && widened && after.get().equals(before) ? before : null;
     }
 
     private Probe probe() {
@@ -239,6 +243,7 @@ public final class DefinitionMonitor {
         if (context.definition().sweepBudget() > 0) {
             all.addAll(readProblems(tx, "sweep/read-warnings"));
         }
+        all.addAll(children.warnings());
         Sql.run(
                 tx,
                 sql.get("store-warnings"),

@@ -14,7 +14,7 @@ import java.util.Map;
  * Summarizes the inputs of the periodic check in one statement, so that an idle node can skip the check and its lock.
  *
  * @param stamp the catalog stamp
- * @param hash covers the triggers, the cursors, the stored definition and its problems
+ * @param hash covers the triggers, the cursors, the children, the stored definition and its problems
  * @param due whether a refresh or a retry may have to be scheduled
  */
 record Probe(String stamp, long hash, boolean due) {
@@ -26,6 +26,7 @@ record Probe(String stamp, long hash, boolean due) {
         arguments.add(context.name());
         arguments.add(context.definition().resolvingChildren());
         arguments.add(context.name());
+        arguments.add(context.name());
         return Sql.query(
                         tx,
                         sql.fill(
@@ -36,7 +37,9 @@ record Probe(String stamp, long hash, boolean due) {
                                         "coverage",
                                         sql.get("read-coverage"),
                                         "sweep",
-                                        sql.get("sweep/read-warnings"))),
+                                        sql.get("sweep/read-warnings"),
+                                        "children",
+                                        sql.get("read-children"))),
                         row -> new Probe(row.getString(1), row.getLong(2), row.getBoolean(3)),
                         arguments.toArray())
                 .get(0);

@@ -36,6 +36,7 @@ final class StartupChecks {
         context.call(tx -> {
             checkStreams(tx);
             checkDuplicates(tx);
+            declineBackfills(tx);
             return true;
         });
         context.access().requireIfNew(plan);
@@ -69,6 +70,14 @@ final class StartupChecks {
         }
         if (!streams.stored()) {
             throw wrongSchema();
+        }
+    }
+
+    private void declineBackfills(Connection tx) throws SQLException {
+        if (!definition.partialChildren.isEmpty()
+                && Sql.query(tx, sql.get("can-decline-backfill"), row -> row.getBoolean(1))
+                        .get(0)) {
+            Sql.run(tx, sql.get("decline-backfill"), definition.partialChildren);
         }
     }
 

@@ -34,6 +34,10 @@ final class DocumentMapping {
         set(".view", from.view(), Documents::view);
         set(".query", from.query(), Documents::query);
         set(".id-columns", from.idColumns(), (to, columns) -> to.idColumns(array(columns)));
+        set(
+                ".partial-children",
+                from.partialChildren(),
+                (to, names) -> names.isEmpty() ? to : to.partialChildren(array(names)));
         set(".unwatched", from.unwatched(), (to, names) -> names.isEmpty() ? to : to.unwatched(array(names)));
         set(
                 ".refresh-all-on",

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.documents.internal.children;
+
+import dev.fanout.StartRefusedException;
+import dev.fanout.Status;
+import dev.fanout.documents.internal.runtime.OpenDefinition;
+import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.spi.internal.engine.ChildBackfills;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Backfills the new self-gated children of a documents stream, and reports other children that lack documents or can keep
+ * stale ones. A backfill is a rebuild that skips {@code reset()}. It replaces the attachment that called for it, so it starts
+ * once, and the engine resumes it after a crash.
+ */
+public final class ChildMonitor {
+
+    private static final int MAX_NAMES = 10;
+
+    private record Report(List<AttachedChild> children, List<Status.Problem> warnings) {}
+
+    private final OpenDefinition context;
+
+    /** Cached, because finding that a late child lacks nothing reads all entities. */
+    private volatile Report report = new Report(List.of(), List.of());
+
+    public ChildMonitor(OpenDefinition context) {
+        this.context = context;
+    }
+
+    /** Returns whether a child's backfill is pending, running or cancelled. */
+    public static boolean awaitsBackfill(OpenDefinition context, String child) {
+        return AttachedChild.read(context).stream()
+                .anyMatch(each -> each.name().equals(child) && each.awaitsBackfill());
+    }
+
+    /** Starts the pending backfills and updates the warnings. Returns false if a backfill must be tried again. */
+    public boolean check() {
+        List<AttachedChild> children = AttachedChild.read(context);
+        List<AttachedChild> pending =
+                children.stream().filter(AttachedChild::canStartBackfill).toList();
+        if (!pending.isEmpty()) {
+            pending.forEach(this::startBackfill);
+            children = AttachedChild.read(context);
+        }
+        if (!children.equals(report.children())) {
+            report = new Report(children, findWarnings(children));
+        }
+        return children.stream().noneMatch(AttachedChild::canStartBackfill);
+    }
+
+    /** Returns the warnings of the last check. */
+    public List<Status.Problem> warnings() {
+        return report.warnings();
+    }
+
+    private void startBackfill(AttachedChild child) {
+        try {
+            ((ChildBackfills) context.fanout().rebuilds()).backfill(child.attachment());
+        } catch (StartRefusedException notYet) {
+            // For example during a repartition. The child is reported until a later check succeeds.
+        }
+    }
+
+    private List<Status.Problem> findWarnings(List<AttachedChild> children) {
+        Optional<Status.Problem> late = names(children, this::lacksDocuments)
+                .map(names -> warning(
+                        "document_child",
+                        "children have not received the documents from before they, or a child upstream, were attached: "
+                                + names,
+                        "Run `fanout rebuild CHILD`. If that is refused, as for a queue, call republish(), which"
+                                + " sends all documents to every child again."));
+        Optional<Status.Problem> filtered = names(children, child -> child.canKeepStaleDocuments(context.name()))
+                .map(names -> warning(
+                        "document_filter",
+                        "children have a filter that can reject a document's update or deletion, which leaves the old document"
+                                + " in their stores: " + names,
+                        "Remove the filter and rebuild the store. Put the condition into the query, or let the projection"
+                                + " delete a document that does not match."));
+        return Stream.concat(late.stream(), filtered.stream()).toList();
+    }
+
+    private boolean lacksDocuments(AttachedChild child) {
+        return child.lateAt() != null
+                && context.call(tx -> Sql.query(
+                                tx,
+                                context.sql().get("has-earlier-documents"),
+                                row -> row.getBoolean(1),
+                                context.name(),
+                                child.reattached(),
+                                child.lateAt()))
+                        .get(0);
+    }
+
+    private static Optional<String> names(List<AttachedChild> children, Predicate<AttachedChild> affected) {
+        List<String> names =
+                children.stream().filter(affected).map(AttachedChild::name).toList();
+        if (names.size() > MAX_NAMES) {
+            return Optional.of(
+                    String.join(", ", names.subList(0, MAX_NAMES)) + " and " + (names.size() - MAX_NAMES) + " more");
+        }
+        return names.isEmpty() ? Optional.empty() : Optional.of(String.join(", ", names));
+    }
+
+    private Status.Problem warning(String kind, String cause, String remedy) {
+        return new Status.Problem(
+                kind,
+                context.name(),
+                Status.Severity.WARNING,
+                cause,
+                remedy + " To accept this, name the child in Documents.partialChildren(..) or fanout.documents."
+                        + context.name() + ".partial-children.");
+    }
+}
