@@ -22,5 +22,13 @@ enum BindingRule {
     /** A lookup compares with the query's collation. */
     COLLATION,
     /** A cast that can fail runs only on values that it accepts. */
-    CAST
+    CAST,
+    /** Only comparisons and calls that reject nulls bind. */
+    STRICT,
+    /** No cast depends on the session's time zone. */
+    IMMUTABLE,
+    /** Only an aggregate that returns one of its inputs passes a key on. */
+    AGGREGATE,
+    /** No filter enters a recursive query. */
+    RECURSION
 }

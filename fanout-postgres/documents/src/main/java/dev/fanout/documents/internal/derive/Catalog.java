@@ -19,7 +19,7 @@ final class Catalog {
 
     record Collation(String name, boolean deterministic) {}
 
-    record Operator(String name, String schema, long function, boolean equality, boolean comparison) {
+    record Operator(String name, String schema, long function, boolean equality, boolean comparison, boolean arrays) {
 
         boolean builtIn() {
             return schema.equals("pg_catalog");
@@ -139,7 +139,12 @@ final class Catalog {
                 oid,
                 "derive/read-operator",
                 row -> new Operator(
-                        row.getString(1), row.getString(2), row.getLong(3), row.getBoolean(4), row.getBoolean(5)));
+                        row.getString(1),
+                        row.getString(2),
+                        row.getLong(3),
+                        row.getBoolean(4),
+                        row.getBoolean(5),
+                        row.getBoolean(6)));
     }
 
     /** Returns a function's name, which has a schema unless the function is built in. */

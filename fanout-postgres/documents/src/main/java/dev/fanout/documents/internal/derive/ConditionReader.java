@@ -124,9 +124,24 @@ final class ConditionReader {
             if (!inner.query.flag("hasAggs") && !inner.query.has("havingQual") && !inner.query.has("groupingSets")) {
                 inner.where().conditions.forEach(each -> read(new Expression(inner, each), site, into));
             }
+        } else if (condition.isTrueTest()) {
+            read(condition.child("arg"), site, into);
+        } else if (condition.isNotNullTest()) {
+            // Binds nothing, but can make an outer join inner.
+            pushdown.push(condition.child("arg"), site);
+        } else if (condition.isBoolean("not")
+                && arguments.get(0).is("DISTINCTEXPR")
+                && broken.contains(BindingRule.STRICT)) {
+            compare(arguments.get(0), 0, arguments.get(0).child("args"), false, site, into);
         } else if (isComparison(condition)) {
             for (int side = 0; side < 2; side++) {
-                compare(condition, side, arguments.get(side), side == 1 && !condition.is("OPEXPR"), site, into);
+                compare(
+                        condition,
+                        side,
+                        arguments.get(side),
+                        side == 1 && condition.is("SCALARARRAYOPEXPR"),
+                        site,
+                        into);
             }
         }
     }
@@ -165,7 +180,13 @@ final class ConditionReader {
         }
         Expression other = condition.children("args").get(1 - side);
         List<Term> terms = elements ? pushdown.pushToElements(own, site) : pushdown.push(own, site);
-        List<Term> sources = tracer.trace(other, side == 0 && !condition.is("OPEXPR"));
+        List<Term> sources = tracer.trace(other, side == 0 && condition.is("SCALARARRAYOPEXPR"));
+        if (isSoughtElement(own, operator, side)) {
+            terms = asArrays(pushdown.push(own.child("elements"), site), own);
+        } else if (isSoughtElement(other, operator, 1 - side)) {
+            List<Term> values = tracer.trace(other, true);
+            sources = values == null ? null : asArrays(values, other);
+        }
         if (sources == null || sources.isEmpty()) {
             return;
         }
@@ -188,6 +209,23 @@ final class ConditionReader {
                         .add(new Match(term.use(), choices, other.unlabeled().variable()));
             }
         }
+    }
+
+    /** Recognizes the right side of {@code ids @> array[t.id]}. The constructor is not strict, but a null never matches. */
+    private static boolean isSoughtElement(Expression operand, Catalog.Operator operator, int side) {
+        return operand.is("ARRAYEXPR")
+                && !operand.node().flag("multidims")
+                && operand.children("elements").size() == 1
+                && operator.arrays()
+                && (operator.name().equals("&&") || operator.name().equals(side == 0 ? "<@" : "@>"));
+    }
+
+    private List<Term> asArrays(List<Term> elements, Expression array) {
+        SqlType type = catalog.type(array.node().oid("array_typeid"));
+        return elements.stream()
+                .filter(term -> term.type().oid() == type.element())
+                .map(term -> term.computed("array[" + term.sql() + "]", type))
+                .toList();
     }
 
     /** Binds the uses that every branch binds. */

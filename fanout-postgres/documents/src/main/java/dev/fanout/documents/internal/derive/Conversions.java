@@ -54,7 +54,7 @@ final class Conversions {
         if (to.isText() && (from.isInteger() || from.is("uuid"))) {
             return term.converted(cast, to);
         }
-        if (isTotal(from, to)) {
+        if (isTotal(from, to) || (from.category().equals("D") && broken.contains(BindingRule.IMMUTABLE))) {
             return term.computed(cast, to);
         }
         if (from.isText() && to.isInteger()) {
@@ -89,6 +89,13 @@ final class Conversions {
     String arithmetic(String left, String operator, String right, SqlType result) {
         String rest = " " + operator + " " + right;
         return when(inRange(left + "::numeric" + rest, result), left + rest);
+    }
+
+    /** Adds or subtracts a positive number of days, and gives null beyond the range of dates. */
+    static String shiftDate(String date, String operator, String days) {
+        String limit = operator.equals("+") ? " <= '5874897-12-31'::date - " : " >= '4714-11-24 BC'::date + ";
+        return "(case when " + date + limit + days + " or not isfinite(" + date + ") then " + date + " " + operator
+                + " " + days + " end)";
     }
 
     /** Returns the COLLATE clause that gives an operand the query's collation, or nothing if it has it anyway. */

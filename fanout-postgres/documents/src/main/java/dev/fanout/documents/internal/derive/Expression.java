@@ -39,6 +39,14 @@ record Expression(Scope scope, QueryTree node) {
         return is("BOOLEXPR") && node.text("boolop").equals(operator);
     }
 
+    boolean isNotNullTest() {
+        return is("NULLTEST") && node.number("nulltesttype") == 1;
+    }
+
+    boolean isTrueTest() {
+        return is("BOOLEANTEST") && node.number("booltesttype") == 0;
+    }
+
     boolean isLink(int type) {
         return is("SUBLINK") && node.number("subLinkType") == type;
     }
@@ -112,7 +120,17 @@ record Expression(Scope scope, QueryTree node) {
         }
         return scope.isSetOperation()
                 ? scope.subqueries.values().stream().allMatch(arm -> isNeverNull(arm, column))
-                : scope.output(column).isNeverNull();
+                : scope.output(column).isNeverNull() || excludesNulls(scope, column);
+    }
+
+    private static boolean excludesNulls(Scope scope, int column) {
+        Variable output = scope.output(column).unlabeled().variable();
+        return output != null
+                && !scope.query.has("groupingSets")
+                && scope.where().conditions.stream()
+                        .flatMap(condition -> new Expression(scope, condition).conjuncts().stream())
+                        .anyMatch(test -> test.isNotNullTest()
+                                && output.equals(test.child("arg").unlabeled().variable()));
     }
 
     /** Returns the table uses that the expression reads, directly or through subqueries in FROM. */

@@ -176,7 +176,7 @@ final class FilterPushdown {
     /** Names the clause that makes an output row depend on rows with other values in the column. */
     private @Nullable String barrier(Scope scope, int column) {
         QueryTree query = scope.query;
-        if (scope.recursive) {
+        if (scope.recursive && !broken.contains(BindingRule.RECURSION)) {
             return "a recursive query";
         }
         if ((query.has("limitCount") || query.has("limitOffset")) && !broken.contains(BindingRule.LIMIT)) {

@@ -4,8 +4,10 @@ package dev.fanout.documents.internal.derive;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +38,12 @@ final class Functions {
     private static final Set<String> WITH_CONSTANTS =
             Set.of("split_part", "substr", "substring", "lpad", "rpad", "string_to_array");
 
+    /** A guard repeats its operand, so a long sum would grow exponentially. */
+    private static final int MAX_LENGTH = 20_000;
+
+    /** The type modifier of {@code varchar(n)} exceeds n by this much. */
+    private static final int MODIFIER_OFFSET = 4;
+
     private static final Pattern JSON_ACCESS =
             Pattern.compile("jsonb_(object_field|array_element|extract_path)(_text)?");
 
@@ -65,6 +73,7 @@ final class Functions {
             case "RELABELTYPE", "COERCEVIAIO", "COERCETODOMAIN" ->
                 cast(expression.child("arg"), node.oid("resulttype"));
             case "OPEXPR" -> operator(expression);
+            case "SUBSCRIPTINGREF" -> subscript(expression);
             case "FUNCEXPR" -> node.flag("funcvariadic") ? null : function(expression);
             default -> null;
         };
@@ -113,6 +122,17 @@ final class Functions {
                                     result),
                             result));
         }
+        if (function.matches("date_(pli|mii)") && hasSafeConstants(call)) {
+            return withArguments(
+                    call,
+                    terms -> combine(
+                            terms,
+                            Conversions.shiftDate(
+                                    terms.get(0).sql(),
+                                    operator.name(),
+                                    terms.get(1).sql()),
+                            result));
+        }
         if (function.matches("int[248]um")) {
             return withArguments(
                     call,
@@ -139,13 +159,31 @@ final class Functions {
         if (name.matches("int[248]|numeric|float8|text|date") && arguments.size() == 1) {
             return cast(arguments.get(0), result.oid());
         }
+        if (name.equals("varchar") && arguments.size() == 3) {
+            return truncate(arguments.get(0), constant(arguments.get(1)), result);
+        }
+        if (name.matches("extract|date_part") && constant(arguments.get(0)) != null) {
+            return withArguments(
+                    call,
+                    terms -> terms.get(1).type().is("date", "timestamp without time zone")
+                            ? invoke(call, name, terms, result)
+                            : null);
+        }
+        if (name.equals("abs") && result.isInteger()) {
+            return new Call(
+                    arguments,
+                    terms -> conversions.cast(
+                            terms.get(0)
+                                    .computed("pg_catalog.abs(" + terms.get(0).sql() + "::numeric)", SqlType.NUMERIC),
+                            result));
+        }
         if (name.equals("unnest")) {
             return new Call(arguments, terms -> elements(terms.get(0)));
         }
         if (name.matches("jsonb_array_elements(_text)?")) {
             return new Call(arguments, terms -> jsonElements(name, terms.get(0), result));
         }
-        if (name.matches("concat(_ws)?")
+        if (name.matches("concat|concat_ws|format")
                 && arguments.stream().allMatch(each -> constant(each) != null || each.isNeverNull())) {
             return withArguments(call, terms -> concat(name, terms));
         }
@@ -159,6 +197,27 @@ final class Functions {
             return withArguments(call, terms -> invoke(call, name, terms, result));
         }
         return null;
+    }
+
+    private static @Nullable Call truncate(Expression text, @Nullable Constant modifier, SqlType result) {
+        if (modifier == null || !modifier.isPositive()) {
+            return null;
+        }
+        String cast = "::character varying(" + (Integer.parseInt(modifier.sql()) - MODIFIER_OFFSET) + ")";
+        return new Call(List.of(text), terms -> combine(terms, terms.get(0).sql() + cast, result));
+    }
+
+    private @Nullable Call subscript(Expression access) {
+        List<Expression> indexes = access.children("refupperindexpr");
+        Constant index = indexes.size() == 1 && !access.node().has("reflowerindexpr") ? constant(indexes.get(0)) : null;
+        SqlType container = catalog.type(access.node().oid("refcontainertype"));
+        if (index == null || (container.element() == 0 && !container.is("jsonb"))) {
+            return null;
+        }
+        SqlType result = catalog.type(access.node().oid("refrestype"));
+        return new Call(
+                List.of(access.child("refexpr")),
+                terms -> combine(terms, "(" + terms.get(0).sql() + ")[" + index.sql() + "]::" + result.name(), result));
     }
 
     private boolean hasSafeConstants(Expression call) {
@@ -202,6 +261,9 @@ final class Functions {
         if (terms.stream().anyMatch(term -> term.type().is("bpchar"))) {
             return null;
         }
+        if (name.equals("format")) {
+            return format(terms);
+        }
         return concatenate(
                 name.equals("concat")
                         ? terms
@@ -210,6 +272,22 @@ final class Functions {
                                 .flatMap(term -> Stream.of(terms.get(0), term))
                                 .skip(1)
                                 .toList());
+    }
+
+    /** Supports only {@code %s}. */
+    private @Nullable Term format(List<Term> terms) {
+        Matcher literal =
+                Pattern.compile("'((?:[^%']|%s)*)'::text").matcher(terms.get(0).sql());
+        String[] texts = literal.matches() ? literal.group(1).split("%s", -1) : new String[0];
+        if (texts.length != terms.size()) {
+            return null;
+        }
+        return concatenate(IntStream.range(0, texts.length)
+                .boxed()
+                .flatMap(i -> Stream.of(
+                        terms.get(i), Term.constant(terms.get(0).use(), "'" + texts[i] + "'::text", SqlType.TEXT)))
+                .skip(1)
+                .toList());
     }
 
     private @Nullable Term concatenate(List<Term> terms) {
@@ -238,7 +316,8 @@ final class Functions {
     private static @Nullable Term combine(List<Term> terms, String sql, SqlType result) {
         List<Term> operands =
                 terms.stream().filter(term -> !term.columns().isEmpty()).toList();
-        if (terms.stream().anyMatch(term -> term.groupedBy() != null)
+        if (sql.length() > MAX_LENGTH
+                || terms.stream().anyMatch(term -> term.groupedBy() != null)
                 || (operands.size() > 1
                         && operands.stream().anyMatch(term -> term.loose() || term.elements() != null))) {
             return null;

@@ -15,7 +15,7 @@ final class IndexAdvisor {
 
     /** Matches what PostgreSQL adds or removes when it prints an expression. */
     private static final Pattern NOISE = Pattern.compile(
-            "::(character varying|timestamp with(out)? time zone|[\\w.]+)(\\[])?|collate [\\w.]*(\"[^\"]*\")?|pg_catalog\\.|else null|\\be'|\\\\|array|both from|\\bb(?=trim)|[\\s()\"'\\[\\]{}]");
+            "::(character varying|timestamp with(out)? time zone|[\\w.]+)(\\[])?|collate [\\w.]*(\"[^\"]*\")?|pg_catalog\\.|else null|\\be'|\\\\|array|both|\\bfrom\\b|,|\\bb(?=trim)|[\\s()\"'\\[\\]{}]");
 
     private record Search(Term term, String sql, String method, boolean equality) {}
 

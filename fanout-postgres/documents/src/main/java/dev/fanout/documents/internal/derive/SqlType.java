@@ -12,6 +12,8 @@ record SqlType(long oid, String name, String category, boolean collatable, long 
 
     static final SqlType TEXT = new SqlType(25, "text", "S", true, 0);
 
+    static final SqlType NUMERIC = new SqlType(1700, "numeric", "N", false, 0);
+
     boolean is(String... names) {
         return List.of(names).contains(name);
     }

@@ -116,7 +116,10 @@ final class ValueTracer {
         return switch (catalog.function(call.node().oid("aggfnoid"))) {
             case "min", "max", "any_value" -> anyOf(List.of(call.child("args").child("expr")), elements);
             case "array_agg" -> elements ? collected(trace(call.child("args").child("expr"), false)) : null;
-            default -> null;
+            default ->
+                broken.contains(BindingRule.AGGREGATE) && call.node().has("args")
+                        ? trace(call.child("args").child("expr"), elements)
+                        : null;
         };
     }
 

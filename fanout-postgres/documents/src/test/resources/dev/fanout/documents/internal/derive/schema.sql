@@ -18,6 +18,7 @@ insert into brand values (1, 'a', 'A@x', 'red', md5('1')::uuid, 'One', 2), (2, '
 insert into product values (1, 2, 'b', 'b@X', 'blue', md5('2')::uuid, 'two', '{2,null}', '{b}', '{"b": 2, "c": {"d": "b"}, "l": [2]}', 5, now()),
                            (2, 1, 'a', 'a@X', 'red', md5('1')::uuid, 'One', '{1,2}', '{a}', '{"a": 0, "b": " 1", "l": [1]}', 15, now());
 insert into review values (1, 2, 2, 'p', '2'), (2, 1, 1, 'u', md5('1')), (3, 9000000000, null, 'x', '9000000000'), (2147483647, 1, 2, 'x', '1_');
+update review set day = case id when 1 then date '2000-01-01' when 2 then '2000-01-03' else 'infinity' end;
 insert into band values (0, 10, '[0,10)'), (10, 20, '[10,20)');
 insert into note values (1);
 insert into memo values (2);
