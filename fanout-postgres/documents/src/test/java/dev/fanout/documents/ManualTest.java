@@ -33,19 +33,14 @@ class ManualTest {
             return Outcome.applied();
         };
         // snippet: documents
-        Documents definition = Documents.of("product")
-                .query("""
-                        select p.id, jsonb_build_object('name', p.name, 'brand', b.name,
-                                   'tags', (select jsonb_agg(t.name order by t.name)
-                                              from product_tag pt join tag t on t.id = pt.tag_id
-                                             where pt.product_id = p.id)) as document
-                          from product p left join brand b on b.id = p.brand_id
-                        """)
-                .table("product", "id")
-                .table("product_tag", "product_id")
-                .table("brand", "id", "select id from product where brand_id = any(?)")
-                .table("tag", "id", "select product_id from product_tag where tag_id = any(?)")
-                .installTriggers();
+        String query = """
+                select p.id, jsonb_build_object('name', p.name, 'brand', b.name,
+                           'tags', (select jsonb_agg(t.name order by t.name)
+                                      from product_tag pt join tag t on t.id = pt.tag_id
+                                     where pt.product_id = p.id)) as document
+                  from product p left join brand b on b.id = p.brand_id
+                """;
+        Documents definition = Documents.of("product").query(query).installTriggers();
 
         FanoutBuilder<Connection> builder = Fanout.builder(PostgresStore.of(dataSource));
         DocumentStream products = definition.declare(builder);
@@ -63,6 +58,10 @@ class ManualTest {
             // end
             assertThat(List.of(all, one)).containsOnly(Applied.APPLIED);
             assertThat(index.values()).allMatch(json -> json.contains("renamed"));
+
+            database.execute("update tag set name = 'retagged' || id");
+            assertThat(products.awaitApplied("search", Duration.ofSeconds(30))).isEqualTo(Applied.APPLIED);
+            assertThat(index.values()).anyMatch(json -> json.contains("retagged"));
         }
     }
 

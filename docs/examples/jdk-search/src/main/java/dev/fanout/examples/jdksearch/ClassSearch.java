@@ -18,17 +18,14 @@ final class ClassSearch {
 
     private ClassSearch() {}
 
-    /** Declares one document per class. The lookup leads from a changed package to the ids of its documents. */
+    /** Declares one document per class. fanout derives the tables to watch from the query. */
     static DocumentStream declare(FanoutBuilder<Connection> builder, ClassIndex index) {
         // snippet: class-documents
-        Documents classes = Documents.of("class")
-                .query("""
-                        select c.id, jsonb_build_object('name', c.name, 'package', p.name) as document
-                          from class c join package p on p.id = c.package_id
-                        """)
-                .table("class", "id")
-                .table("package", "id", "select id from class where package_id = any(?)")
-                .installTriggers();
+        String query = """
+                select c.id, jsonb_build_object('name', c.name, 'package', p.name) as document
+                  from class c join package p on p.id = c.package_id
+                """;
+        Documents classes = Documents.of("class").query(query).installTriggers();
         // end
         DocumentStream stream = classes.declare(builder);
         builder.child(NAME, c -> c.of("class").selfGated(index).latestOnly().audit(AUDIT));
