@@ -39,7 +39,7 @@ final class Binder {
         // deleting both rows would lose the id.
         bindToId(id, true);
         bindToUses();
-        explainUnbound();
+        explainUnbound(id);
         return top.uses();
     }
 
@@ -75,7 +75,14 @@ final class Binder {
         }
     }
 
-    private void explainUnbound() {
+    private void explainUnbound(List<Table.Attribute> id) {
+        FilterPushdown.Site site = new FilterPushdown.Site(top, top.where(), false, false);
+        id.stream()
+                .flatMap(column -> pushdown.output(site, column.number()).stream())
+                .filter(term -> !term.columns().isEmpty())
+                .forEach(term -> term.use()
+                        .explain(
+                                "it gives only a part of the id, and no one table holds all parts for every document"));
         if (top.uses().stream().noneMatch(TableUse::isBound)) {
             top.uses()
                     .forEach(
