@@ -80,7 +80,7 @@ final class FilterPushdown {
 
     /** Pushes a filter that some element of an array must pass. */
     List<Term> pushToElements(Expression array, Site site) {
-        if (array.is("ARRAYCOERCEEXPR") && functions.call(array.child("elemexpr")) != null) {
+        if (array.is("ARRAYCOERCEEXPR") && functions.castsElements(array)) {
             return cast(
                     pushToElements(array.child("arg"), site),
                     catalog.type(array.node().oid("resulttype")).element());

@@ -85,6 +85,14 @@ final class Functions {
         return value.is("CONST") ? Constant.read(catalog, value.node()) : null;
     }
 
+    /** Returns whether the cast of an array only changes the elements' type, without truncating or rounding them. */
+    boolean castsElements(Expression cast) {
+        Call call = call(cast.child("elemexpr"));
+        return call != null
+                && call.operands().get(0).is("CASETESTEXPR")
+                && cast.node().number("resulttypmod") < 0;
+    }
+
     /** Returns a term for the elements of an array. */
     @Nullable
     Term elements(Term array) {

@@ -104,6 +104,7 @@ final class LookupWriter {
         if (elements == null
                 || !comparison.operator().equality()
                 || source.origin() == null
+                || elements.array().type().is("int2vector", "oidvector")
                 || elements.array().type().element() != source.type().oid()
                 || !comparison.own().type().isLike(source.type())) {
             return false;

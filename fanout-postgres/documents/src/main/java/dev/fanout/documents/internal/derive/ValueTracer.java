@@ -52,7 +52,7 @@ final class ValueTracer {
             case "NULLIFEXPR" -> trace(value.child("args"), elements);
             case "ARRAYEXPR" -> elements ? anyOf(value.children("elements"), node.flag("multidims")) : null;
             case "ARRAYCOERCEEXPR" ->
-                elements && functions.call(value.child("elemexpr")) != null
+                elements && functions.castsElements(value)
                         ? cast(trace(value.child("arg"), true), node.oid("resulttype"), true)
                         : null;
             case "SUBLINK" -> subquery(value, elements);
