@@ -31,6 +31,10 @@
       <artifactId>fanout-console</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.fanout</groupId>
+      <artifactId>fanout-documents</artifactId>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
       <version>${picocli.version}</version>
@@ -48,11 +52,6 @@
       <groupId>org.checkerframework</groupId>
       <artifactId>checker-qual</artifactId>
       <scope>provided</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.fanout</groupId>
-      <artifactId>fanout-documents</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.fanout</groupId>

@@ -240,6 +240,8 @@ public interface Inspector {
      * @param refreshTotal how many documents those that have started will load in all
      * @param heldDeletions the deletions that wait for {@link Rebuilds#confirmDocumentDeletions}
      * @param failing the number of documents that cannot be loaded or appended
+     * @param sweepAge the time since the last complete sweep ended; empty if none has
+     * @param sweepRepairs how many documents all sweeps have repaired because no recorded change explained a difference
      */
     record DocumentStatus(
             String name,
@@ -251,7 +253,81 @@ public interface Inspector {
             long refreshDone,
             long refreshTotal,
             long heldDeletions,
-            long failing) {}
+            long failing,
+            Optional<Duration> sweepAge,
+            long sweepRepairs) {
+
+        /**
+         * Creates the state of a definition that has not been swept.
+         *
+         * @param name the definition's name, which is also that of its stream
+         * @param documents the number of documents that exist
+         * @param changes the published changes and events that are not yet resolved
+         * @param late the age of the oldest change that has not reached all its documents
+         * @param refreshedAt the end of the last complete refresh; empty until the backfill has finished
+         * @param refreshes the number of unfinished backfills, refreshes and large changes
+         * @param refreshDone how many documents those have loaded
+         * @param refreshTotal how many documents those that have started will load in all
+         * @param heldDeletions the deletions that wait for {@link Rebuilds#confirmDocumentDeletions}
+         * @param failing the number of documents that cannot be loaded or appended
+         */
+        public DocumentStatus(
+                String name,
+                long documents,
+                long changes,
+                Duration late,
+                Optional<Instant> refreshedAt,
+                long refreshes,
+                long refreshDone,
+                long refreshTotal,
+                long heldDeletions,
+                long failing) {
+            this(
+                    name,
+                    documents,
+                    changes,
+                    late,
+                    refreshedAt,
+                    refreshes,
+                    refreshDone,
+                    refreshTotal,
+                    heldDeletions,
+                    failing,
+                    Optional.empty(),
+                    0);
+        }
+    }
+
+    /**
+     * A watched table, and one way from its changed rows to their documents.
+     *
+     * @param table the name as in SQL, with its schema
+     * @param key the columns whose old and new values are recorded; empty if a change refreshes all documents
+     * @param columns the columns whose updates count as changes
+     * @param lookup selects the affected ids from the key's values; empty if the key is the id, or is empty
+     * @param derived whether fanout derived this from the query; otherwise the application declared it
+     * @param missingIndexes the {@code create index} statements that the lookup needs, without a final semicolon
+     */
+    record DocumentWatch(
+            String table,
+            List<String> key,
+            List<String> columns,
+            Optional<String> lookup,
+            boolean derived,
+            List<String> missingIndexes) {
+
+        /** Copies the lists. */
+        public DocumentWatch {
+            key = List.copyOf(key);
+            columns = List.copyOf(columns);
+            missingIndexes = List.copyOf(missingIndexes);
+        }
+
+        /** {@return whether a change to the table refreshes all documents} */
+        public boolean refreshesAll() {
+            return key.isEmpty();
+        }
+    }
 
     /**
      * An unfinished refresh of documents.
@@ -294,6 +370,16 @@ public interface Inspector {
 
     /** {@return the documents definitions that any process has stored, ordered by name} */
     default List<DocumentStatus> documents() {
+        return List.of();
+    }
+
+    /**
+     * Reads the tables that a documents definition watches, as a node last stored them.
+     *
+     * @param definition the definition's name
+     * @return one entry per table and lookup, ordered by table; empty until a node has run the definition
+     */
+    default List<DocumentWatch> documentWatches(String definition) {
         return List.of();
     }
 

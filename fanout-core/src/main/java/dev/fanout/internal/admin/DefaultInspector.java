@@ -134,6 +134,14 @@ public final class DefaultInspector implements Inspector {
     }
 
     @Override
+    public List<DocumentWatch> documentWatches(String definition) {
+        Objects.requireNonNull(definition, "definition");
+        return DocumentOperations.of(engine.requireOpen())
+                .map(stored -> stored.watches(definition))
+                .orElse(List.of());
+    }
+
+    @Override
     public List<DocumentRefresh> documentRefreshes(String definition, int limit) {
         return documentOperations(definition, limit)
                 .map(stored -> stored.refreshes(definition, limit))

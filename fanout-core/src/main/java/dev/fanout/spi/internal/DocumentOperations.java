@@ -4,6 +4,7 @@ package dev.fanout.spi.internal;
 import dev.fanout.Inspector.DocumentFailure;
 import dev.fanout.Inspector.DocumentRefresh;
 import dev.fanout.Inspector.DocumentStatus;
+import dev.fanout.Inspector.DocumentWatch;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Store;
 import java.util.List;
@@ -20,6 +21,9 @@ public interface DocumentOperations {
 
     /** Reads the state of all definitions, ordered by name. */
     List<DocumentStatus> statuses();
+
+    /** Reads a definition's watched tables and their lookups, ordered by table. */
+    List<DocumentWatch> watches(String definition);
 
     /** Reads a definition's unfinished refreshes, held and failing ones first and otherwise oldest first. */
     List<DocumentRefresh> refreshes(String definition, int limit);

@@ -16,14 +16,15 @@ import picocli.CommandLine.Parameters;
 /** The commands for documents. */
 @Command(
         name = "documents",
-        description = "Show documents, and start, confirm or cancel their refreshes.",
+        description = "Show documents, control their refreshes, and print their triggers.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
             DocumentCommands.Listing.class,
             DocumentCommands.Show.class,
             DocumentCommands.Refresh.class,
             DocumentCommands.ConfirmDeletions.class,
-            DocumentCommands.Cancel.class
+            DocumentCommands.Cancel.class,
+            TriggerSqlCommand.class
         })
 final class DocumentCommands {
 
@@ -69,7 +70,9 @@ final class DocumentCommands {
         }
     }
 
-    @Command(name = "show", description = "List a definition's refreshes, and its failing documents with their causes.")
+    @Command(
+            name = "show",
+            description = "List a definition's refreshes, failing documents, watched tables and lookups.")
     static final class Show implements Action {
         @Mixin
         Definition definition = new Definition();

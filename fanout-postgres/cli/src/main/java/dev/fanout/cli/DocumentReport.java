@@ -4,6 +4,8 @@ package dev.fanout.cli;
 import dev.fanout.Inspector.DocumentFailure;
 import dev.fanout.Inspector.DocumentRefresh;
 import dev.fanout.Inspector.DocumentStatus;
+import dev.fanout.Inspector.DocumentWatch;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -28,6 +30,7 @@ final class DocumentReport {
     static void show(Session session, DocumentStatus status, int limit) {
         List<DocumentRefresh> refreshes = session.fanout().inspect().documentRefreshes(status.name(), limit);
         List<DocumentFailure> failures = session.fanout().inspect().documentFailures(status.name(), limit);
+        List<DocumentWatch> watches = session.fanout().inspect().documentWatches(status.name());
         boolean truncated = status.refreshes() > limit || status.failing() > limit;
         List<String> lines = summary(List.of(status));
         lines.add("");
@@ -41,18 +44,32 @@ final class DocumentReport {
             lines.add("Deletions are held. If the query is wrong, correct it. Otherwise run: "
                     + session.command("documents confirm-deletions", status.name()));
         }
+        lines.add("");
+        lines.addAll(watchLines(watches));
+        lines.addAll(indexLines(watches));
         Map<String, Object> json = json(status);
         json.put(
                 "unfinishedRefreshes",
                 refreshes.stream().map(DocumentReport::json).toList());
         json.put("failures", failures.stream().map(DocumentReport::json).toList());
         json.put("truncated", truncated);
+        json.put("watches", watches.stream().map(DocumentReport::json).toList());
         session.output().result(json, lines);
     }
 
     private static List<String> summary(List<DocumentStatus> all) {
         Table table = new Table(
-                "NAME", "DOCUMENTS", "UNRESOLVED", "LATE", "BACKFILL", "REFRESHES", "PROGRESS", "HELD", "FAILING");
+                "NAME",
+                "DOCUMENTS",
+                "UNRESOLVED",
+                "LATE",
+                "BACKFILL",
+                "REFRESHES",
+                "PROGRESS",
+                "HELD",
+                "FAILING",
+                "SWEPT",
+                "REPAIRS");
         for (DocumentStatus status : all) {
             table.add(
                     status.name(),
@@ -63,7 +80,9 @@ final class DocumentReport {
                     status.refreshes(),
                     progress(status.refreshDone(), status.refreshTotal()),
                     status.heldDeletions(),
-                    status.failing());
+                    status.failing(),
+                    status.sweepAge().map(age -> Durations.format(age) + " ago").orElse("never"),
+                    status.sweepRepairs());
         }
         return table.linesOr("No application has declared documents.");
     }
@@ -96,6 +115,37 @@ final class DocumentReport {
         return table.linesOr("No document is failing.");
     }
 
+    private static List<String> watchLines(List<DocumentWatch> watches) {
+        if (watches.isEmpty()) {
+            return List.of("No node has reported a watched table.");
+        }
+        List<String> lines = new ArrayList<>(List.of("Watched tables:"));
+        for (DocumentWatch watch : watches) {
+            lines.add("  " + watch.table() + (watch.derived() ? " (derived)" : " (declared)"));
+            lines.add("    columns: " + (watch.columns().isEmpty() ? "none" : String.join(", ", watch.columns())));
+            if (watch.refreshesAll()) {
+                lines.add("    lookup:  none, a change refreshes all documents");
+            } else {
+                lines.add("    key:     " + String.join(", ", watch.key()));
+                lines.addAll(Text.labelled(
+                        "    lookup:  ", watch.lookup().map(String::strip).orElse("none, the key is the id")));
+            }
+        }
+        return lines;
+    }
+
+    private static List<String> indexLines(List<DocumentWatch> watches) {
+        List<String> lines = new ArrayList<>();
+        watches.stream()
+                .flatMap(watch -> watch.missingIndexes().stream())
+                .distinct()
+                .forEach(index -> lines.add("  " + index + ";"));
+        if (!lines.isEmpty()) {
+            lines.addAll(0, List.of("", "The lookups lack these indexes:"));
+        }
+        return lines;
+    }
+
     private static String progress(long done, long total) {
         return total == 0 ? "" : done + "/" + total;
     }
@@ -112,7 +162,20 @@ final class DocumentReport {
                 "refreshDone", status.refreshDone(),
                 "refreshTotal", status.refreshTotal(),
                 "heldDeletions", status.heldDeletions(),
-                "failing", status.failing());
+                "failing", status.failing(),
+                "sweepAgeMillis", status.sweepAge(),
+                "sweepRepairs", status.sweepRepairs());
+    }
+
+    private static Map<String, Object> json(DocumentWatch watch) {
+        return Json.object(
+                "table", watch.table(),
+                "key", watch.key(),
+                "columns", watch.columns(),
+                "lookup", watch.lookup(),
+                "refreshesAll", watch.refreshesAll(),
+                "derived", watch.derived(),
+                "missingIndexes", watch.missingIndexes());
     }
 
     private static Map<String, Object> json(DocumentRefresh refresh) {

@@ -39,6 +39,15 @@ final class Output {
         terminal.out().flush();
     }
 
+    /** Prints SQL that holds the user's names: escaped on a terminal, and otherwise unchanged so that it runs. */
+    void script(Map<String, Object> json, String sql) {
+        if (terminal.interactive()) {
+            result(json, sql.lines().toList());
+        } else {
+            document(json, sql);
+        }
+    }
+
     /** Starts a new screen of a repeating command. */
     void nextScreen() {
         if (!options.json) {

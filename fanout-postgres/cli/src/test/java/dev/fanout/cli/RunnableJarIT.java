@@ -84,6 +84,11 @@ class RunnableJarIT {
                             .asString())
                     .isEqualTo("é");
             run(environment, "detach search").exits(5);
+            database.execute("create table note (id integer primary key, document jsonb)");
+            assertThat(run(environment, "documents trigger-sql note --query 'select id, document from note'")
+                            .exits(0)
+                            .out())
+                    .startsWith("-- Records changes for documents note");
 
             Process watch = start(environment, "watch --json --interval 50ms");
             try (BufferedReader lines = watch.inputReader(UTF_8)) {

@@ -6,11 +6,13 @@ import dev.fanout.Inspector;
 import dev.fanout.Inspector.DocumentFailure;
 import dev.fanout.Inspector.DocumentRefresh;
 import dev.fanout.Inspector.DocumentStatus;
+import dev.fanout.Inspector.DocumentWatch;
 import dev.fanout.Status;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 
-/** The list of documents definitions, and the page of one with its refreshes and failing documents. */
+/** The list of documents definitions, and the page of one with its refreshes, failures and watched tables. */
 final class DocumentPages {
 
     private static final int MAX_ROWS = 100;
@@ -94,12 +96,15 @@ final class DocumentPages {
                 .with("done", status.refreshDone())
                 .with("total", status.refreshTotal())
                 .with("held", status.heldDeletions())
-                .with("failing", status.failing());
+                .with("failing", status.failing())
+                .with("sweepAge", status.sweepAge().map(Formats::duration))
+                .with("sweepRepairs", status.sweepRepairs());
     }
 
     private Page page() {
         String name = status.name();
         Inspector inspector = exchange.fanout().inspect();
+        List<DocumentWatch> watches = inspector.documentWatches(name);
         Model model = summary()
                 .withList(
                         "problems",
@@ -117,6 +122,14 @@ final class DocumentPages {
                         inspector.documentFailures(name, MAX_ROWS).stream()
                                 .map(this::row)
                                 .toList())
+                .withList("watches", watches.stream().map(this::row).toList())
+                .with(
+                        "indexes",
+                        watches.stream()
+                                .flatMap(watch -> watch.missingIndexes().stream())
+                                .distinct()
+                                .map(index -> index + ";")
+                                .collect(Collectors.joining("\n")))
                 .with("refreshesCutAt", status.refreshes() > MAX_ROWS ? MAX_ROWS : 0)
                 .with("failuresCutAt", status.failing() > MAX_ROWS ? MAX_ROWS : 0)
                 .with(
@@ -125,6 +138,24 @@ final class DocumentPages {
                 .with("confirmDeletions", exchange.button("Confirm deletions", "confirm-deletions", "definition", name))
                 .with("idsUrl", exchange.url("/actions/refresh-documents", "definition", name, "scope", "ids"));
         return new Page("definition", name, 2, model);
+    }
+
+    private Model row(DocumentWatch watch) {
+        return new Model()
+                .with("table", watch.table())
+                .with("origin", watch.derived() ? "derived" : "declared")
+                .with("key", String.join(", ", watch.key()))
+                .with("columns", String.join(", ", watch.columns()))
+                .with("lookup", watch.lookup().map(String::strip))
+                .with("refreshesAll", watch.refreshesAll())
+                .with(
+                        "unindexed",
+                        watch.missingIndexes().isEmpty()
+                                ? null
+                                : new Model()
+                                        .with(
+                                                "badge",
+                                                Badge.warn("Lacks an index").model()));
     }
 
     private Model row(DocumentRefresh refresh) {

@@ -4,6 +4,7 @@ package dev.fanout.postgres.internal.cluster;
 import dev.fanout.Inspector.DocumentFailure;
 import dev.fanout.Inspector.DocumentRefresh;
 import dev.fanout.Inspector.DocumentStatus;
+import dev.fanout.Inspector.DocumentWatch;
 import dev.fanout.StartRefusedException;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
@@ -51,7 +52,27 @@ public final class PostgresDocumentOperations implements DocumentOperations {
                 row.getLong("refresh_done"),
                 row.getLong("refresh_total"),
                 row.getLong("held_deletions"),
-                row.getLong("failing"));
+                row.getLong("failing"),
+                Optional.ofNullable(row.getObject("sweep_age", Long.class)).map(Duration::ofMillis),
+                row.getLong("sweep_repairs"));
+    }
+
+    @Override
+    public List<DocumentWatch> watches(String definition) {
+        return read(
+                "cluster/read-document-watches",
+                parameters -> parameters.add(definition),
+                row -> new DocumentWatch(
+                        row.getString("table_name"),
+                        texts(row, "key_columns"),
+                        texts(row, "columns"),
+                        Optional.ofNullable(row.getString("lookup")),
+                        row.getBoolean("derived"),
+                        texts(row, "missing_indexes")));
+    }
+
+    private static List<String> texts(ResultSet row, String column) throws SQLException {
+        return List.of((String[]) row.getArray(column).getArray());
     }
 
     @Override

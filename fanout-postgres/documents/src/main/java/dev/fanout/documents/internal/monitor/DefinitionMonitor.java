@@ -4,6 +4,7 @@ package dev.fanout.documents.internal.monitor;
 import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
 import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
+import dev.fanout.documents.internal.analysis.Watch;
 import dev.fanout.documents.internal.capture.InstalledTrigger;
 import dev.fanout.documents.internal.capture.TriggerScript;
 import dev.fanout.documents.internal.children.ChildMonitor;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -147,6 +149,7 @@ public final class DefinitionMonitor {
         Savepoint start = tx.setSavepoint();
         register(tx, plan, context.definition().resolverChild());
         storeSources(tx, plan.triggers());
+        storeWatches(tx, plan);
         storeWarnings(tx, plan.warnings());
         boolean migrated = Sql.query(
                         tx,
@@ -236,6 +239,22 @@ public final class DefinitionMonitor {
                 markers,
                 each(all, TriggerScript::count));
         Sql.run(tx, sql.get("trigger/check-access"), context.name());
+    }
+
+    private void storeWatches(Connection tx, AnalyzedDefinition plan) throws SQLException {
+        List<Watch> all = plan.watches();
+        Sql.run(
+                tx,
+                sql.get("store-watches"),
+                context.name(),
+                plan.fingerprint(),
+                each(all, watch -> watch.table().schema()),
+                each(all, watch -> watch.table().name()),
+                each(all, watch -> Sql.array(watch.keyNames())),
+                each(all, watch -> Sql.array(plan.columns(watch))),
+                each(all, watch -> Objects.toString(watch.lookup(), "")),
+                each(all, Watch::derived),
+                each(all, watch -> Sql.array(watch.indexes())));
     }
 
     private void storeWarnings(Connection tx, List<Status.Problem> found) throws SQLException {

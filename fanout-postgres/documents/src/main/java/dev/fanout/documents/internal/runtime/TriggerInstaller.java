@@ -44,7 +44,8 @@ final class TriggerInstaller {
                                     + FanoutException.oneLine(triggers.table()) + ": " + Failures.describe(e) + "; "
                                     + (busy
                                             ? "end the transaction that writes to it, and start again"
-                                            : "remove installTriggers(), and run triggerSql(..) as the table's owner"),
+                                            : "remove installTriggers(), and run triggerSql(..) as the table's owner;"
+                                                    + " the command fanout documents trigger-sql prints the same SQL"),
                             e);
                 }
             }

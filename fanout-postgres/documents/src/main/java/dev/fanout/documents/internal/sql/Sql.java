@@ -133,7 +133,8 @@ public final class Sql {
         }
     }
 
-    private static String array(Collection<?> values) {
+    /** Returns the text of an array. */
+    public static String array(Collection<?> values) {
         StringBuilder literal = new StringBuilder("{");
         for (Object value : values) {
             literal.append(literal.length() == 1 ? "\"" : ",\"")
