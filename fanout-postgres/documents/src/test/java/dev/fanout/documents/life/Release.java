@@ -3,10 +3,10 @@ package dev.fanout.documents.life;
 
 import dev.fanout.documents.Documents;
 
-/** One version of the application's definition of documents. */
-record Release(Variant variant, String nameColumn) {
+/** One version of the application's definition of documents. The short form declares no tables. */
+record Release(Variant variant, String nameColumn, boolean shortForm) {
 
-    static final Release FIRST = new Release(Variant.ORIGINAL, "name");
+    static final Release FIRST = new Release(Variant.ORIGINAL, "name", false);
 
     enum Variant {
         ORIGINAL,
@@ -18,7 +18,7 @@ record Release(Variant variant, String nameColumn) {
     }
 
     Release with(Variant other) {
-        return new Release(other, nameColumn);
+        return new Release(other, nameColumn, shortForm);
     }
 
     String query() {
@@ -38,17 +38,22 @@ record Release(Variant variant, String nameColumn) {
         String select = variant == Variant.LOOKUP_IN_UPPER_CASE ? "SELECT" : "select";
         Documents documents = Documents.of("product")
                 .query(query())
+                .pageSize(60)
+                .sweepBudget(0) // A repair would hide a missed change.
+                .stream(stream -> stream.partitions(2));
+        // The variant of the lookup needs declared tables, so it also tests a deploy between the two forms.
+        if (shortForm && variant != Variant.LOOKUP_IN_UPPER_CASE) {
+            return documents;
+        }
+        documents = documents
                 .table("product", "id")
                 .table("review", "product_id")
-                .table("brand", "id", select + " id from product where brand_id = any(?)")
-                .sweepBudget(0) // A repair would hide a missed change.
-                .pageSize(60)
-                .stream(stream -> stream.partitions(2));
+                .table("brand", "id", select + " id from product where brand_id = any(?)");
         return variant == Variant.ONE_TABLE_LESS ? documents : documents.table("stock", "product_id");
     }
 
     @Override
     public String toString() {
-        return variant + " " + nameColumn;
+        return variant + " " + nameColumn + (shortForm ? " short" : " declared");
     }
 }

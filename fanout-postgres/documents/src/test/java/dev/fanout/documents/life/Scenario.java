@@ -33,6 +33,7 @@ final class Scenario implements AutoCloseable {
     private final ShopDatabase database;
     private final History history;
     private final Random random;
+    private final boolean shortForm;
     private final Traffic traffic;
     private final Cluster cluster;
     private final Oracle oracle;
@@ -43,6 +44,7 @@ final class Scenario implements AutoCloseable {
         this.database = database;
         this.history = history;
         this.random = new Random(new SplittableRandom(seed).nextLong());
+        this.shortForm = seed % 4 >= 2;
         this.traffic = new Traffic(database, random);
         this.cluster = new Cluster(database, seed % 2 == 0 ? Address.OWNER : Address.NODE, history);
         this.oracle = new Oracle(database, cluster, history);
@@ -54,7 +56,7 @@ final class Scenario implements AutoCloseable {
         history.add("START as " + cluster.role + " on PostgreSQL "
                 + database.admin.connection().getMetaData().getDatabaseProductVersion());
         SearchIndex.create(database);
-        traffic.writeDuring(() -> cluster.deploy(Release.FIRST));
+        traffic.writeDuring(() -> cluster.deploy(new Release(Release.Variant.ORIGINAL, "name", shortForm)));
         writeAndCheck();
         List<Operation> operations = new ArrayList<>(List.of(Operation.values()));
         operations.addAll(Collections.nCopies(EXTRA_MIGRATIONS, Operation.MIGRATE));
@@ -100,7 +102,7 @@ final class Scenario implements AutoCloseable {
         oracle.awaitError("^document_definition");
         if (random.nextBoolean()) {
             traffic.writeDuring(
-                    () -> cluster.deploy(new Release(cluster.release().variant(), "title")));
+                    () -> cluster.deploy(new Release(cluster.release().variant(), "title", shortForm)));
         } else {
             database.migrate("alter table product rename title to name");
             traffic.nameColumn = "name";

@@ -65,7 +65,7 @@ final class ShopNode implements AutoCloseable {
         String line = input.readLine();
         while (line != null) {
             String[] words = line.split(" ", -1);
-            Release release = new Release(Release.Variant.valueOf(words[0]), words[1]);
+            Release release = new Release(Release.Variant.valueOf(words[0]), words[1], words[2].equals("short"));
             try (ShopNode node = new ShopNode(address, arguments[2], release)) {
                 System.out.println("running " + node.documents);
                 line = input.readLine();

@@ -103,6 +103,25 @@ class DocumentsTest {
                 });
     }
 
+    @ParameterizedTest
+    @CsvSource({"install-triggers=true, 1", "refresh-all-on=brand, 2"})
+    void a_view_needs_no_declared_tables(String property, long refreshes) {
+        runner().withPropertyValues(
+                        PRODUCT + "view=product_search", PRODUCT + "install-triggers=true", PRODUCT + property)
+                .withUserConfiguration(LateTables.class, Search.class)
+                .run(context -> {
+                    DocumentStream products = context.getBean(DocumentStream.class);
+                    assertThat(products.awaitApplied("search", TIMEOUT)).isEqualTo(Applied.APPLIED);
+
+                    jdbc.execute("update brand set name = 'Apex'");
+
+                    assertThat(products.awaitApplied("search", TIMEOUT)).isEqualTo(Applied.APPLIED);
+                    assertThat(context.getBean(Search.class).brands).isEqualTo(Map.of("1", "Apex", "2", "Apex"));
+                    assertThat(jdbc.queryForObject("select last_value from fanout.document_job_no_seq", Long.class))
+                            .isEqualTo(refreshes);
+                });
+    }
+
     @Test
     void a_jpa_loader_reads_tables_that_hibernate_creates() {
         runner().withUserConfiguration(Jpa.class, Books.class).run(context -> {
@@ -170,7 +189,7 @@ class DocumentsTest {
             fanout.documents.product.partitions=0 | fanout.documents.product.partitions
             fanout.documents.product.history=some | fanout.documents.product.history
             fanout.documents.product.tables[2].name=tag | fanout.documents.product.tables[2] is incomplete
-            fanout.documents.other.view=v | fanout.documents.other watches no table
+            fanout.documents.other.revision=2 | fanout.documents.other needs one source
             fanout.streams.product.entities=product | remove fanout.streams.product
             """)
     void a_wrong_property_is_named(String property, String message) {

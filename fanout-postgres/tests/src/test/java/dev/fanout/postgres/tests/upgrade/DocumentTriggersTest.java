@@ -85,11 +85,7 @@ class DocumentTriggersTest {
 
     @Test
     void old_triggers_are_healthy_and_are_replaced_without_a_refresh_by_ones_that_old_nodes_accept() {
-        List<String> markers = Pattern.compile("version \\w+")
-                .matcher(firstFormat)
-                .results()
-                .map(MatchResult::group)
-                .toList();
+        List<String> markers = markers();
         assertThat(items().triggerSql(database.dataSource())).contains(markers);
         catchUp(items(), fanout -> {});
         String refreshedAt = "select refreshed_at::text from fanout.document_status";
@@ -101,6 +97,36 @@ class DocumentTriggersTest {
         assertThat(database.text("select string_agg(prosrc, '') from pg_proc where proname like 'fanout_item%'"))
                 .contains(markers)
                 .contains("-- records item", "-- records review");
+    }
+
+    @Test
+    void old_triggers_serve_a_definition_without_declared_tables() {
+        Documents derived = Documents.of("item").query(QUERY).sweepBudget(0);
+        catchUp(derived, fanout -> {});
+        catchUp(derived, fanout -> database.execute("update review set item_id = 2 where item_id = 1"));
+    }
+
+    @Test
+    void old_triggers_stay_healthy_without_the_key_of_a_derived_lookup() {
+        // The derived lookup of the second use needs the key stars.
+        Documents items = Documents.of("item")
+                .query(QUERY + " where id > 0 or exists (select from review where stars = item.id)")
+                .table("item", "id")
+                .table("review", "item_id")
+                .table("review", "item_id", LOOKUP);
+        assertThat(items.triggerSql(database.dataSource()))
+                .contains("key (stars)")
+                .contains(markers());
+
+        catchUp(items, fanout -> {});
+        catchUp(items.installTriggers(), fanout -> database.execute("update review set stars = 2 where item_id = 1"));
+
+        assertThat(database.text("select string_agg(prosrc, '') from pg_proc where proname like 'fanout_item%'"))
+                .contains("key (stars)")
+                .contains(markers());
+        assertThat(database.number("select last_value from fanout.document_job_no_seq"))
+                .as("only the backfill")
+                .isOne();
     }
 
     @ParameterizedTest
@@ -133,6 +159,14 @@ class DocumentTriggersTest {
             }
             database.execute("update review set stars = 5 where item_id = 3");
         });
+    }
+
+    private List<String> markers() {
+        return Pattern.compile("version \\w+")
+                .matcher(firstFormat)
+                .results()
+                .map(MatchResult::group)
+                .toList();
     }
 
     private static Documents items() {
