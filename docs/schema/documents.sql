@@ -363,8 +363,9 @@ create view fanout.document_failures as
 select f.definition, f.id, f.cause, f.attempts, f.failed_at, f.retry_at
   from fanout.document_failure f;
 
--- view document_status (V23)
-create view fanout.document_status as
+-- view document_status (V23, V34)
+-- The view of V23, with the results of the sweep.
+create or replace view fanout.document_status as
 -- MUST read each source once. Read per definition, the estimated cost is high enough to start the JIT compiler.
 with unresolved as materialized (
     select d.name as definition, sum(g.behind) as changes, max(g.late) as late
@@ -386,11 +387,13 @@ select d.name as definition, d.documents, coalesce(l.changes, 0)::bigint as chan
        greatest(coalesce(l.late, '0'), clock_timestamp() - j.oldest_change) as late,
        d.refreshed_at is not null as backfilled, d.refreshed_at, coalesce(j.refreshes, 0) as refreshes,
        coalesce(j.done, 0)::bigint as refresh_done, coalesce(j.total, 0)::bigint as refresh_total,
-       coalesce(j.held_deletions, 0)::bigint as held_deletions, coalesce(f.failing, 0) as failing
+       coalesce(j.held_deletions, 0)::bigint as held_deletions, coalesce(f.failing, 0) as failing,
+       w.swept_at, clock_timestamp() - w.swept_at as sweep_age, coalesce(w.repairs, 0) as sweep_repairs
   from fanout.document_definition d
   left join unresolved l on l.definition = d.name
   left join jobs j on j.definition = d.name
-  left join failures f on f.definition = d.name;
+  left join failures f on f.definition = d.name
+  left join fanout.document_sweep w on w.definition = d.name;
 
 -- view document_problems (V23)
 -- One row per definition and kind. Nodes copy the rows into the status, and the doctor reads them directly.
@@ -1068,3 +1071,57 @@ begin
     return new;
 end
 $function$;
+
+-- table document_watch (V33)
+-- The lookups of a definition, as its resolver last stored them. Only the command line and the console read them.
+create table fanout.document_watch (
+    definition      text not null,
+    no              integer not null,
+    fingerprint     text not null, -- of the definition that has this lookup
+    table_name      text not null, -- as in SQL, with its schema
+    key_columns     text[] not null, -- empty if a change refreshes all documents
+    columns         text[] not null, -- an update of other columns causes no work
+    lookup          text, -- null if the key is the id, or is empty
+    derived         boolean not null,
+    missing_indexes text[] not null, -- CREATE INDEX statements
+    PRIMARY KEY (definition, no)
+);
+
+-- view document_watches (V33)
+-- One row per watched table and lookup. Hides the rows of a replaced definition, which a node of an earlier release leaves behind.
+create view fanout.document_watches as
+select w.definition, w.table_name, w.key_columns, w.columns, w.lookup, w.derived, w.missing_indexes
+  from fanout.document_watch w
+  join fanout.document_definition d on d.name = w.definition and d.fingerprint = w.fingerprint;
+
+-- table document_sweep (V34)
+-- The position and results of a definition's sweep. A pass reads the stored ids, and then the ids of the query.
+create table fanout.document_sweep (
+    definition    text not null,
+    fingerprint   text not null, -- the version of the definition that the position belongs to
+    pass          bigint not null default 0,
+    in_query      boolean not null default false, -- whether the pass has reached the ids of the query
+    after_id      text,
+    suspects      text[] not null default '{}'::text[], -- documents that differ; a change or refresh that loads one removes it
+    suspects_key  uuid, -- identifies the check that stored them
+    swept_at      timestamp with time zone, -- the end of the last complete pass
+    repairs       bigint not null default 0,
+    drift_at      timestamp with time zone, -- the last difference without a known cause
+    drift_pass    bigint,
+    drift_id      text,
+    unstable_pass bigint, -- the last document that differed between loads
+    unstable_id   text,
+    error         text,
+    PRIMARY KEY (definition)
+) with (fillfactor=50);
+
+-- table document_difference (V34)
+-- Differences that the sweep remembers until the end of the next pass.
+create table fanout.document_difference (
+    definition text collate "C" not null,
+    id         text collate "C" not null,
+    checksum   integer, -- of the loaded document; null if the query no longer returns it
+    pass       bigint not null, -- the last pass that found the difference
+    passes     integer not null, -- how many consecutive passes found one
+    PRIMARY KEY (definition, id)
+);
