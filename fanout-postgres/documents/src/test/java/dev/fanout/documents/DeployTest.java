@@ -125,6 +125,7 @@ class DeployTest {
 
     private static Documents items(String query, String lookup) {
         return Documents.of("item")
+                .sweepBudget(0)
                 .query(query)
                 .table("item", "id")
                 .table("brand", "id", lookup)

@@ -43,6 +43,7 @@ class SourcesTest {
                 """);
         String lines = "\"Sales Dept\".\"Line \"\"x\"\" %s\"";
         Documents definition = Documents.of("line")
+                .sweepBudget(0)
                 .view("\"Sales Dept\".\"Outer\"")
                 .idColumns("Region", "\"Day\"", "No")
                 .table(lines, List.of("Region", "Day", "No"))
@@ -72,6 +73,7 @@ class SourcesTest {
                 insert into employee values (md5('1')::uuid, 'Ann', null), (md5('2')::uuid, 'Bob', md5('1')::uuid);
                 """);
         Documents definition = Documents.of("employee")
+                .sweepBudget(0)
                 .query("select e.id, jsonb_build_array(e.name, b.name, e.skills ? 'sql', '?') as document"
                         + " from employee e left join employee b on b.id = e.boss -- why?")
                 .table("employee", "id")
