@@ -138,7 +138,7 @@ public final class CatalogReader {
                     Sql.withNumberedParameters(from));
             return Sql.queryAfterCommand(tx, sql.fill("describe-parameters", values), row -> row.getBoolean(1));
         }
-        try (PreparedStatement statement = tx.prepareStatement("select from " + uncached(from) + " d")) {
+        try (PreparedStatement statement = tx.prepareStatement(describe(from))) {
             ParameterMetaData parameters = statement.getParameterMetaData();
             List<Boolean> arrays = new ArrayList<>();
             for (int i = 1; i <= parameters.getParameterCount(); i++) {
@@ -151,7 +151,7 @@ public final class CatalogReader {
     /** Returns the columns of a FROM item. Runs it without reading a row, which checks the role's rights. */
     public List<Column> columns(String from, int parameters) throws SQLException {
         List<String> names = new ArrayList<>();
-        try (PreparedStatement statement = tx.prepareStatement("select * from " + uncached(from) + " d limit 0")) {
+        try (PreparedStatement statement = tx.prepareStatement(describe(from))) {
             Sql.bind(statement, emptyArrays(parameters));
             try (ResultSet rows = statement.executeQuery()) {
                 for (int i = 1; i <= rows.getMetaData().getColumnCount(); i++) {
@@ -163,14 +163,16 @@ public final class CatalogReader {
             return List.of();
         }
         String aliases = aliases(names.size(), "c%s");
+        String types = aliases(names.size(), "pg_typeof(d.c%s)::oid");
         return Sql.query(
                 tx,
-                "select u.n, format_type(t.oid, -1), t.typcategory::text from (select) one left join (select * from "
-                        + uncached(from) + " d limit 0) d (" + aliases + ") on true cross join unnest(array["
-                        + aliases(names.size(), "pg_typeof(d.c%s)::oid")
-                        + "]) with ordinality u (type, n) join pg_catalog.pg_type t on t.oid = u.type order by u.n",
+                sql.fill("read-column-types", Map.of("query", describe(from), "aliases", aliases, "types", types)),
                 row -> new Column(names.get(row.getInt(1) - 1), row.getString(2), row.getString(3)),
                 emptyArrays(parameters));
+    }
+
+    private String describe(String from) {
+        return sql.fill("describe-query", Map.of("from", uncached(from)));
     }
 
     /** Checks the role's rights on a FROM item without reading a row. */
@@ -198,7 +200,7 @@ public final class CatalogReader {
     /** Examines a query as a temporary view, because only for a view does PostgreSQL record what it reads. */
     public <R> R asView(String query, Examination<R> examination) throws SQLException {
         Savepoint before = tx.setSavepoint();
-        Sql.script(tx, "create view " + TEMPORARY_VIEW + " as " + Sql.subquery(query));
+        Sql.script(tx, sql.fill("create-temporary-view", Map.of("view", TEMPORARY_VIEW, "query", Sql.subquery(query))));
         R result = examination.of(relation(TEMPORARY_VIEW).orElseThrow());
         tx.rollback(before);
         return result;
@@ -210,15 +212,13 @@ public final class CatalogReader {
     }
 
     public Set<String> equalityOperators() throws SQLException {
-        return Set.copyOf(Sql.texts(tx, "select oid::text from pg_catalog.pg_operator where oprname = '='"));
+        return Set.copyOf(Sql.texts(tx, sql.get("list-equality-operators")));
     }
 
     /** Returns the tables that a query reads completely, even when the planner is told to prefer any index. */
     public List<String> scans(String query, int parameters) throws SQLException {
         Savepoint before = tx.setSavepoint();
-        Sql.script(
-                tx,
-                "set local enable_seqscan = off; set local enable_hashjoin = off; set local enable_mergejoin = off");
+        Sql.script(tx, sql.get("prefer-indexes"));
         String plan = Sql.texts(tx, "explain (format json) " + uncached(query), emptyArrays(parameters))
                 .get(0);
         tx.rollback(before);

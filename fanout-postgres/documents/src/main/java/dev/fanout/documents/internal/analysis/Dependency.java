@@ -23,7 +23,7 @@ public record Dependency(String name, @Nullable String lookup, int width, int pa
     /** Any document may be affected, whatever the keys. */
     public static final Dependency ALL = new Dependency("all", null, 0, 0);
 
-    /** Wraps a lookup that selects the columns of an id. */
+    /** Wraps a lookup that selects the columns of an id. The text is part of stored fingerprints, so it cannot change. */
     public static Dependency of(String name, String lookup, int width, int parameters, int idColumns) {
         String id = Keys.expression(
                 IntStream.range(0, idColumns).mapToObj(i -> "l.c" + i).toList());

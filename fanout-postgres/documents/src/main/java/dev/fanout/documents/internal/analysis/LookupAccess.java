@@ -46,7 +46,7 @@ final class LookupAccess {
             catalog.tryQuery(from, parameters);
             permitted = true;
             if (!hidden.isEmpty()) {
-                Sql.script(tx, "set local row_security = off");
+                Sql.script(tx, sql.get("forbid-row-security"));
                 catalog.tryQuery(from, parameters);
             }
         } catch (SQLException e) {

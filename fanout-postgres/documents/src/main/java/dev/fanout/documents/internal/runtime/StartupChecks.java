@@ -99,7 +99,7 @@ final class StartupChecks {
         Savepoint before = tx.setSavepoint();
         List<String> duplicates;
         try {
-            Sql.script(tx, "set local statement_timeout = '5s'");
+            Sql.script(tx, sql.get("limit-sample"));
             duplicates = Sql.texts(tx, plan.source().duplicate());
             tx.rollback(before);
         } catch (SQLException slowOrFailing) {

@@ -60,7 +60,7 @@ final class TriggerInstaller {
         TriggerScript triggers =
                 installed.map(function -> function.widen(needed)).orElse(needed);
         if ("missing".equals(fault) || "outdated".equals(fault)) {
-            Sql.script(tx, "set local lock_timeout = '2s';\n" + triggers.script());
+            Sql.script(tx, sql.get("trigger/limit-lock-wait") + triggers.script());
         } else if (installed.isPresent() && installed.get().canBeImproved(needed)) {
             replaceWithoutRefresh(tx, triggers);
         }
@@ -72,7 +72,7 @@ final class TriggerInstaller {
         String token = token(tx, triggers);
         Savepoint before = tx.setSavepoint();
         try {
-            Sql.script(tx, "set local lock_timeout = '2s';\n" + triggers.functionScript());
+            Sql.script(tx, sql.get("trigger/limit-lock-wait") + triggers.functionScript());
             Sql.run(tx, sql.get("trigger/replace-token"), token, token(tx, triggers), context.name());
         } catch (SQLException e) {
             if (!"55P03".equals(e.getSQLState())) {

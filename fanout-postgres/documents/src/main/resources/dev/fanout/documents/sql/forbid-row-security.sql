@@ -1,0 +1,2 @@
+-- Makes a statement fail if a policy applies to it.
+set local row_security = off
