@@ -4,6 +4,7 @@ package dev.fanout.documents.fuzz;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.abort;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Applied;
@@ -11,6 +12,7 @@ import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.Outcome;
+import dev.fanout.StartRefusedException;
 import dev.fanout.documents.DocumentStream;
 import dev.fanout.documents.Documents;
 import dev.fanout.documents.internal.derive.LookupDeriver;
@@ -63,7 +65,10 @@ class GeneratedDocumentsTest {
                     create view merged as select %1$s, jsonb_build_object('rows', jsonb_agg(document order by document::text)) document
                       from %2$s where (%1$s) is not null group by %1$s""".formatted(id, GeneratedQuery.VIEW));
             FanoutBuilder<Connection> builder = Fanout.builder(PostgresStore.of(pool));
-            DocumentStream documents = definition(query, writer).declare(builder);
+            long view = database.number("select 'merged'::regclass::oid::bigint");
+            List<UnboundUse> unbound = LookupDeriver.derive(new Sql("fanout"), writer, view, query.idColumns())
+                    .unbound();
+            DocumentStream documents = definition(query, unbound, writer).declare(builder);
             builder.child("store", child -> child.of("generated").transactional(GeneratedDocumentsTest::store));
             try (Fanout<Connection> fanout = builder.build()) {
                 documents.open(fanout);
@@ -82,21 +87,23 @@ class GeneratedDocumentsTest {
                     states.add(expected);
                 }
                 assumeThat(states).as("results of the view").hasSizeGreaterThan(1);
+            } catch (StartRefusedException e) {
+                assertThat(e).hasMessageContaining("depends on the rows of other documents");
+                assertThat(unbound).as("unbound uses of the refused %s", query).isNotEmpty();
+                abort(e.getMessage());
             }
         }
     }
 
-    private static Documents definition(GeneratedQuery query, Connection tx) throws SQLException {
+    private static Documents definition(GeneratedQuery query, List<UnboundUse> unbound, Connection tx)
+            throws SQLException {
         Documents documents = Documents.of("generated")
                 .view("merged")
                 .idColumns(query.idColumns().toArray(String[]::new))
                 .deletionLimit(1)
                 .sweepBudget(0)
                 .installTriggers();
-        long view =
-                Long.parseLong(Sql.texts(tx, "select 'merged'::regclass::oid").get(0));
-        for (UnboundUse use : LookupDeriver.derive(new Sql("fanout"), tx, view, query.idColumns())
-                .unbound()) {
+        for (UnboundUse use : unbound) {
             documents = documents.refreshAllOn(
                     Sql.texts(tx, "select ?::oid::regclass", use.table()).get(0));
         }
