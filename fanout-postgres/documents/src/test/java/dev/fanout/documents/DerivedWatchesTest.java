@@ -88,11 +88,23 @@ class DerivedWatchesTest {
     }
 
     @Test
+    void a_refusal_names_the_function_or_cast() {
+        database.execute("create table sale (id int, made timestamptz); create table rate (day date, r int)");
+        Documents months = Documents.of("month")
+                .query("select to_char(made, 'YYYY-MM') id, to_jsonb(count(*)) document from sale group by 1");
+        Documents rates = Documents.of("rate")
+                .query("select id, to_jsonb(r) document from sale left join rate on day = made::date");
+        assertThatThrownBy(() -> months.triggerSql(database.dataSource())).hasMessageContaining("to_char()");
+        assertThatThrownBy(() -> rates.triggerSql(database.dataSource())).hasMessageContaining("a cast to date");
+    }
+
+    @Test
     void a_lookup_that_the_role_cannot_run_is_needed_only_for_an_undeclared_table() throws SQLException {
         String denied = "set local role pg_monitor";
         String filtered = "grant select on item to public; alter table item enable row level security;" + denied;
         assertThatThrownBy(() -> analyze(denied))
-                .hasMessageContainingAll("public.brand", "permission denied for table item", "grant");
+                .hasMessageContainingAll("public.brand", "permission denied for table item", "grant")
+                .hasMessageFindingMatch("run `grant select on public.item to pg_monitor;`.*cannot tell");
         assertThatThrownBy(() -> analyze(filtered)).hasMessageContainingAll("public.brand", "BYPASSRLS");
         assertThat(analyze("create policy everything on item using (true);" + filtered)
                         .watches())

@@ -21,6 +21,7 @@ final class LookupAccess {
     private final Sql sql;
     private final Connection tx;
     private final CatalogReader catalog;
+    private final List<Long> tables;
 
     /** The tables whose policies hide rows from this role although the query can see them. */
     private final Set<String> hidden;
@@ -29,6 +30,7 @@ final class LookupAccess {
         this.sql = sql;
         this.tx = tx;
         this.catalog = new CatalogReader(sql, tx);
+        this.tables = reads.stream().filter(Read::holdsRows).map(Read::oid).toList();
         this.hidden = filtered(reads.stream().filter(Read::holdsRows), "");
         if (!hidden.isEmpty()) {
             hidden.removeAll(filtered(reads.stream().filter(Read::isRelation), Objects.toString(definition.query, "")));
@@ -62,6 +64,11 @@ final class LookupAccess {
         }
         tx.rollback(before);
         return fault;
+    }
+
+    /** Returns the GRANT statements that the role lacks for the lookup's tables. */
+    List<String> missingGrants(String lookup) throws SQLException {
+        return Sql.query(tx, sql.get("suggest-grants"), row -> row.getString(1), tables, lookup);
     }
 
     private Set<String> filtered(Stream<Read> relations, String query) throws SQLException {

@@ -30,6 +30,7 @@ final class WatchPlanner {
     private final LookupAccess access;
     private final List<Watch> watches;
     private final Set<String> faults = new LinkedHashSet<>();
+    private final Set<String> grants = new LinkedHashSet<>();
 
     WatchPlanner(Definition definition, CatalogReader catalog, LookupAccess access, List<Watch> declared) {
         this.definition = definition;
@@ -54,8 +55,12 @@ final class WatchPlanner {
             }
         }
         if (!faults.isEmpty()) {
+            String remedy = grants.isEmpty()
+                    ? ""
+                    : "run `" + String.join(" ", grants)
+                            + "`, because lookups read tables as the node's role, also behind a view; fanout ";
             throw definition.refused(
-                    "cannot tell which documents a change affects in " + String.join("; and in ", faults)
+                    remedy + "cannot tell which documents a change affects in " + String.join("; and in ", faults)
                             + "; for each table, declare a lookup with table(..), name it in unwatched(..) if it never changes,"
                             + " or in refreshAllOn(..) to refresh all documents when it does"
                             + " (in Spring Boot: tables, unwatched, refresh-all-on)");
@@ -88,6 +93,9 @@ final class WatchPlanner {
             Optional<String> fault = query == null ? Optional.empty() : access.fault(query);
             if (fault.isPresent()) {
                 reasons.add(": " + fault.get());
+                if (query != null && declared.isEmpty()) {
+                    access.missingGrants(query).forEach(grant -> grants.add(oneLine(grant)));
+                }
             } else if (query == null || !refreshesAll) {
                 List<Column> key = lookup.keyColumns().stream()
                         .map(name -> CatalogReader.find(columns, name).orElseThrow())

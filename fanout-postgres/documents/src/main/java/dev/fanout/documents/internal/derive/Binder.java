@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Builds the graph: binds the uses that determine the id, and then one use at a time, the cheapest first. */
 final class Binder {
@@ -84,10 +85,11 @@ final class Binder {
                         .explain(
                                 "it gives only a part of the id, and no one table holds all parts for every document"));
         if (top.uses().stream().noneMatch(TableUse::isBound)) {
+            String calls = describeCalls(id.stream().map(column -> top.output(column.number())));
             top.uses()
-                    .forEach(
-                            use -> use.explain(
-                                    "the id cannot be computed from one row of one table with casts and functions that never fail"));
+                    .forEach(use -> use.explain(
+                            "the id cannot be computed from one row of one table with casts and functions that never fail"
+                                    + (calls.isEmpty() ? "" : " or depend on the session (it uses " + calls + ")")));
         }
         for (Scope scope : scopes) {
             for (Scope.Join join : scope.joins) {
@@ -109,13 +111,26 @@ final class Binder {
                 use.explain("an outer join keeps its rows even if they match no document");
             }
         });
-        String calls = condition.node().find("FUNCEXPR").stream()
-                .map(call -> catalog.function(call.oid("funcid")) + "()")
-                .distinct()
-                .collect(Collectors.joining(", "));
+        String calls = describeCalls(Stream.of(condition));
         String reason = "a lookup cannot repeat its comparison with " + bound.get().alias
                 + (calls.isEmpty() ? "" : " through " + calls)
                 + ", which may fail, depend on the session, or match nulls or unrelated rows";
         uses.forEach(use -> use.explain(reason));
+    }
+
+    private String describeCalls(Stream<Expression> expressions) {
+        return expressions
+                .flatMap(expression -> expression.resolved().node().find("FUNCEXPR").stream())
+                .map(this::describeCall)
+                .distinct()
+                .collect(Collectors.joining(", "));
+    }
+
+    /** The formats 1 and 2 are explicit and implicit casts. */
+    private String describeCall(QueryTree call) {
+        return switch (call.number("funcformat")) {
+            case 1, 2 -> "a cast to " + catalog.type(call.oid("funcresulttype")).name();
+            default -> catalog.function(call.oid("funcid")) + "()";
+        };
     }
 }
