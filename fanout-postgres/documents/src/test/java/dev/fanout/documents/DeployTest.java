@@ -123,6 +123,44 @@ class DeployTest {
         }
     }
 
+    @Test
+    void leftover_triggers_are_reported_outside_a_deploy_until_they_are_dropped() {
+        String remedy = "select remedy from fanout.document_problems where kind = 'document_leftover'";
+        database.execute("create view listing as " + QUERY);
+        database.execute(Documents.of("other").query(QUERY).triggerSql(database.dataSource()));
+        Documents definition =
+                Documents.of("item").sweepBudget(0).view("listing").installTriggers();
+        try (Node node = new Node(database.pool(4), definition).settled()) {
+            database.execute("""
+                    create temporary table peer as select * from fanout.node;
+                    update peer set id = 100, name = 'peer', children = '{item.resolver}';
+                    create or replace view listing as select id, to_jsonb(name) as document from item;
+                    insert into fanout.node overriding system value select * from peer;
+                    """);
+            node.applied();
+            assertThat(database.column(remedy))
+                    .as("a new node of unknown version")
+                    .isEmpty();
+
+            database.execute("update fanout.node set joined_at = joined_at - interval '2 hours'");
+            node.applied();
+            assertThat(database.text(remedy)).contains("another version: peer");
+
+            database.execute("update fanout.document_definition set nodes = nodes || jsonb_build_object(100, 'old')");
+            node.applied();
+            assertThat(database.column(remedy)).as("a node of another version").isEmpty();
+
+            database.execute("delete from fanout.node where id = 100");
+            node.applied();
+            String statement = database.text(remedy).split("run: ", 2)[1];
+            assertThat(statement).matches("drop function public.fanout_item_brand_\\w+\\(\\) cascade;");
+            database.execute(statement);
+            node.applied();
+            assertThat(database.column("select kind from fanout.document_problems"))
+                    .isEmpty();
+        }
+    }
+
     private static Documents items(String query, String lookup) {
         return Documents.of("item")
                 .sweepBudget(0)

@@ -1,5 +1,6 @@
 -- Returns the catalog stamp, a hash of all else that the periodic check compares, and whether that check has work to schedule.
 -- Parameters: 1 definition · those of read-catalog-state.sql · those of read-coverage.sql · definition · definition
+--   · those of trigger/find-leftovers.sql
 -- Locks: none
 with p (name) as (select ?::text)
 select (select c.stamp from (${catalog}) c),
@@ -10,6 +11,7 @@ select (select c.stamp from (${catalog}) c),
            array(select s::text from ${schema}.document_source s where s.definition = p.name order by 1),
            array(select f::text from ${schema}.document_problems f where f.definition = p.name order by 1),
            array(select w::text from (${sweep}) w order by 1),
+           array(select l::text from (${leftovers}) l),
            -- The catalog rows that trigger/check-access.sql compares.
            array(select m.xmin::text from pg_catalog.pg_auth_members m order by 1),
            (select array_agg(row(n.xmin, c.xmin, f.xmin)::text order by f.oid)

@@ -150,7 +150,9 @@ public final class DefinitionMonitor {
         register(tx, plan, context.definition().resolverChild());
         storeSources(tx, plan.triggers());
         storeWatches(tx, plan);
-        storeWarnings(tx, plan.warnings());
+        List<Status.Problem> warnings = new ArrayList<>(plan.warnings());
+        warnings.addAll(readProblems(tx, "trigger/find-leftovers", context.name(), context.declaration()));
+        storeWarnings(tx, warnings);
         boolean migrated = Sql.query(
                         tx,
                         sql.get("compare-catalog-state"),
@@ -193,10 +195,11 @@ public final class DefinitionMonitor {
     }
 
     private List<Status.Problem> readProblems(Connection tx) throws SQLException {
-        return readProblems(tx, "read-problems");
+        return readProblems(tx, "read-problems", context.name());
     }
 
-    private List<Status.Problem> readProblems(Connection tx, String statement) throws SQLException {
+    private List<Status.Problem> readProblems(Connection tx, String statement, Object... arguments)
+            throws SQLException {
         return Sql.query(
                 tx,
                 sql.get(statement),
@@ -206,7 +209,7 @@ public final class DefinitionMonitor {
                         Status.Severity.valueOf(row.getString(2)),
                         row.getString(3),
                         row.getString(4)),
-                context.name());
+                arguments);
     }
 
     private void clearInheritedProblems(Connection tx, List<Status.Problem> found) throws SQLException {
@@ -260,7 +263,7 @@ public final class DefinitionMonitor {
     private void storeWarnings(Connection tx, List<Status.Problem> found) throws SQLException {
         List<Status.Problem> all = new ArrayList<>(found);
         if (context.definition().sweepBudget() > 0) {
-            all.addAll(readProblems(tx, "sweep/read-warnings"));
+            all.addAll(readProblems(tx, "sweep/read-warnings", context.name()));
         }
         all.addAll(children.warnings());
         Sql.run(

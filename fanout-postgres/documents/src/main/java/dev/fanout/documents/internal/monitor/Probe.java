@@ -27,6 +27,7 @@ record Probe(String stamp, long hash, boolean due) {
         arguments.add(context.definition().resolvingChildren());
         arguments.add(context.name());
         arguments.add(context.name());
+        arguments.addAll(List.of(context.name(), context.declaration()));
         return Sql.query(
                         tx,
                         sql.fill(
@@ -38,6 +39,8 @@ record Probe(String stamp, long hash, boolean due) {
                                         sql.get("read-coverage"),
                                         "sweep",
                                         sql.get("sweep/read-warnings"),
+                                        "leftovers",
+                                        sql.get("trigger/find-leftovers"),
                                         "children",
                                         sql.get("read-children"))),
                         row -> new Probe(row.getString(1), row.getLong(2), row.getBoolean(3)),
