@@ -82,15 +82,15 @@ final class LocalCursors<T> {
         if (child.partition().partition() != child.reading().end() - 1) {
             return cursor;
         }
-        if (child.spec().projection() instanceof DocumentChanges.Sweep sweep) {
-            return new DocumentSweepWorker(cursor, sweep, lease, child, context);
-        }
+        Worker sweeping = child.spec().projection() instanceof DocumentChanges.Sweep sweep
+                ? new DocumentSweepWorker(cursor, sweep, lease, child, context)
+                : cursor;
         if (!(child.spec().projection() instanceof DocumentChanges.Resolver resolver)) {
-            return cursor;
+            return sweeping;
         }
         DocumentChanges changes = node.store().extension(DocumentChanges.class).orElse(null);
         DocumentChangeWorker worker =
-                new DocumentChangeWorker(cursor, changes, resolver, lease, child, context, signal);
+                new DocumentChangeWorker(sweeping, changes, resolver, lease, child, context, signal);
         resolvers.put(lease.resource(), worker);
         return worker;
     }

@@ -66,6 +66,17 @@ class SweepTest {
     }
 
     @Test
+    void a_sweep_that_cannot_list_the_ids_is_reported_until_it_can() {
+        try (Node node = start(items(QUERY + " where 100 / n > 0"))) {
+            executeUnseen("insert into item values (0, 0)");
+            Node.eventually(() -> assertThat(problems(node)).containsExactly("document_sweep"));
+
+            executeUnseen("delete from item where id = 0");
+            Node.eventually(() -> assertThat(problems(node)).isEmpty());
+        }
+    }
+
+    @Test
     void the_deletion_limit_applies_to_rows_that_vanish_near_the_end_of_a_pass() {
         try (Node node = start(items(QUERY))) {
             awaitPasses(1);

@@ -13,19 +13,21 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The workload of {@link Use#DOCUMENT_CHANGES}. One child must resolve every committed change, and start no batch after
- * its lease has expired. Nodes learn of a pause asynchronously, so the workload checks pausing after the faults.
+ * The workload of {@link Use#DOCUMENT_CHANGES}. One child must resolve every committed change, and start no batch or sweep
+ * after its lease has expired. Nodes learn of a pause asynchronously, so the workload checks pausing after the faults.
  */
 final class DocumentChangeWorkload implements FeatureWorkload {
     static final String CHILD = "search";
 
     private static final String DEFINITION = "products";
     private static final int BATCH_SIZE = 2;
+    private static final Duration SWEEP_INTERVAL = Duration.ofMillis(1500);
 
     private final SimulationContext context;
     private final Set<String> unresolved = new LinkedHashSet<>();
     private @Nullable Node writer;
     private int written;
+    private int sweeps;
 
     DocumentChangeWorkload(SimulationContext context) {
         this.context = context;
@@ -75,19 +77,26 @@ final class DocumentChangeWorkload implements FeatureWorkload {
     @Override
     public void check() {
         var children = Objects.requireNonNull(writer).fanout().children();
+        // A reconciler that still backs off from the last outage would notice the pause late.
+        context.advance(Duration.ofSeconds(5));
         children.pause(CHILD);
         context.advance(Duration.ofSeconds(2));
         commitChanges();
         int committed = unresolved.size();
-        if (context.advanceUntil(() -> unresolved.size() < committed, Duration.ofSeconds(2))) {
-            context.violated(Invariant.SILENCE, CHILD + " resolved changes of documents while paused");
+        int swept = sweeps;
+        if (context.advanceUntil(() -> unresolved.size() < committed || sweeps > swept, Duration.ofSeconds(2))) {
+            context.violated(Invariant.SILENCE, CHILD + " resolved or swept documents while paused");
         }
         children.resume(CHILD);
         context.advanceUntil(unresolved::isEmpty, Duration.ofMinutes(2));
         unfinished().ifPresent(work -> context.violated(Invariant.CONVERGENCE, "after a resume, " + work));
+        if (!context.advanceUntil(() -> sweeps > swept + 1, Duration.ofMinutes(2))) {
+            context.violated(Invariant.CONVERGENCE, "after a resume, " + CHILD + " does not keep sweeping");
+        }
     }
 
-    private final class ModelResolver extends SimulatedChild implements DocumentChanges.Resolver {
+    private final class ModelResolver extends SimulatedChild
+            implements DocumentChanges.Resolver, DocumentChanges.Sweep {
         private final Node node;
 
         ModelResolver(Node node, Child child) {
@@ -101,12 +110,23 @@ final class DocumentChangeWorkload implements FeatureWorkload {
         }
 
         @Override
-        public Batch resolveBatch(boolean muteWriters) {
+        public Duration sweep() {
+            requireLease("sweeps");
+            sweeps++;
+            return SWEEP_INTERVAL;
+        }
+
+        private void requireLease(String action) {
             if (!node.process().isKilled()
                     && node.recordingStore().takenLeases(CHILD).stream()
                             .noneMatch(lease -> context.model().leaseModel.isAlive(lease.node(), context.now() + 1))) {
-                context.violated(Invariant.SILENCE, node + " resolves changes of documents without a lease");
+                context.violated(Invariant.SILENCE, node + " " + action + " documents without a lease");
             }
+        }
+
+        @Override
+        public Batch resolveBatch(boolean muteWriters) {
+            requireLease("resolves changes of");
             if (context.injects(Fault.STALLS, 0.05)) {
                 node.process()
                         .stall(context.randomDuration(context.options().lease().multipliedBy(2)));
