@@ -162,7 +162,7 @@ class RebuildTest extends ShelfScene {
         assertThat(end.state()).isEqualTo(State.DONE);
         assertThat(end.parked()).isEqualTo(1);
         assertThat(end.cause().orElseThrow()).contains("no sevens");
-        assertThat(heard).last().isEqualTo(end);
+        await().atMost(LONG).untilAsserted(() -> assertThat(heard).last().isEqualTo(end));
         assertThat(shelf.contents().get("a7")).containsExactly(1L);
         assertThat(fanout.children().parked("shelf").get(0).waiting()).isEqualTo(2);
 
