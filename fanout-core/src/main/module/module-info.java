@@ -35,4 +35,5 @@ open module dev.fanout.core {
     exports dev.fanout.internal.upcast;
     exports dev.fanout.spi;
     exports dev.fanout.spi.internal;
+    exports dev.fanout.spi.internal.engine;
 }
