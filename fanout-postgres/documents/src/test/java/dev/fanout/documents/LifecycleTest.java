@@ -106,6 +106,21 @@ class LifecycleTest {
     }
 
     @Test
+    void a_large_change_also_uses_the_derived_lookup_beside_a_wrong_one() {
+        Documents documents = Documents.of("product")
+                .view("product_search")
+                .table("maker", "id", "select id from product where brand_id = any(?)")
+                .installTriggers()
+                .sweepBudget(0)
+                .pageSize(10);
+        try (Node node = new Node(database.pool(6), documents).settled()) {
+            database.execute("update maker set name = 'large'");
+            node.applied();
+            assertThat(Node.stored(database)).isEqualTo(Shop.expected(database));
+        }
+    }
+
+    @Test
     void an_ordinary_change_overtakes_a_large_one() {
         try (Node node = new Node(database.pool(6), Shop.documents()).settled()) {
             assertThat(Node.stored(database)).hasSize(200);

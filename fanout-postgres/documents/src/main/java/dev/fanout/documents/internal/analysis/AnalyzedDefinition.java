@@ -3,8 +3,10 @@ package dev.fanout.documents.internal.analysis;
 
 import dev.fanout.Status;
 import dev.fanout.documents.internal.capture.TriggerScript;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -26,6 +28,24 @@ public record AnalyzedDefinition(
         List<Status.Problem> warnings,
         CatalogScope scope,
         CatalogScope.Snapshot snapshot) {
+
+    /**
+     * Returns the union of all lookups with this one's table and key. A declared and a derived lookup usually find the same
+     * documents, which two refreshes would load twice.
+     */
+    public Dependency unitedLookups(Dependency dependency) {
+        return watches.stream()
+                .filter(watch -> watch.name().equals(dependency.name()))
+                .limit(1)
+                .flatMap(own -> watches.stream()
+                        .filter(other -> other.lookup() != null
+                                && other.table().equals(own.table())
+                                && other.keyNames().equals(own.keyNames())))
+                .sorted(Comparator.comparing(Watch::derived))
+                .map(watch -> Objects.requireNonNull(dependencies.get(watch.name())))
+                .reduce(Dependency::union)
+                .orElse(dependency);
+    }
 
     /** Returns the columns whose change makes the trigger record a watch's key. */
     public List<String> columns(Watch watch) {

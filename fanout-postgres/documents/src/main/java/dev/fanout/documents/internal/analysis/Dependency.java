@@ -32,6 +32,11 @@ public record Dependency(String name, @Nullable String lookup, int width, int pa
         return new Dependency(name, query, width, parameters);
     }
 
+    /** Adds the ids of another lookup with the same key, under this one's name. */
+    Dependency union(Dependency other) {
+        return new Dependency(name, lookup + "\nunion all " + other.lookup, width, parameters + other.parameters);
+    }
+
     Dependency uncached() {
         return lookup == null ? this : new Dependency(name, CatalogReader.uncached(lookup), width, parameters);
     }

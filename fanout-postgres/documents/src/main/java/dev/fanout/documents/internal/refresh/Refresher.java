@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -177,8 +178,9 @@ public final class Refresher implements Projection, DocumentChanges.Sweep {
             // Another version of the definition may have stored the job. Without its lookup, all documents are loaded.
             Dependency dependency = plan.dependencies().get(job.lookup());
             if (dependency != null && dependency.lookup() != null) {
-                arguments.addAll(dependency.arguments(Sql.texts(tx, sql.get("read-job-keys"), job.no())));
-                return sql.get("list-changed-ids").replace("${ids}", dependency.lookup());
+                Dependency united = plan.unitedLookups(dependency);
+                arguments.addAll(united.arguments(Sql.texts(tx, sql.get("read-job-keys"), job.no())));
+                return sql.get("list-changed-ids").replace("${ids}", Objects.requireNonNull(united.lookup()));
             }
         }
         arguments.add(context.name());

@@ -194,10 +194,15 @@ public final class ChangeResolver {
             if (found.isPresent()) {
                 ids.addAll(found.get());
             } else {
-                jobs.change(entry.getKey(), entry.getValue());
+                later.computeIfAbsent(entry.getKey(), unused -> new LinkedHashSet<>())
+                        .addAll(entry.getValue());
             }
         }
-        for (Map.Entry<Dependency, Set<String>> entry : later.entrySet()) {
+        Map<Dependency, Set<String>> united = new HashMap<>();
+        later.forEach((dependency, keys) -> united.computeIfAbsent(
+                        plan.unitedLookups(dependency), unused -> new LinkedHashSet<>())
+                .addAll(keys));
+        for (Map.Entry<Dependency, Set<String>> entry : united.entrySet()) {
             jobs.change(entry.getKey(), entry.getValue());
         }
         if (changes.stream().anyMatch(change -> change.dependency().equals(TriggerScript.ALL))) {
