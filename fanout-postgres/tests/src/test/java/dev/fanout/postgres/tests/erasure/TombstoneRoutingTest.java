@@ -160,6 +160,8 @@ class TombstoneRoutingTest extends ErasureFixture {
                 start(shop().child("search", c -> c.of("shop").filter(ORDERS).projection(child)));
         node.children().attach("search");
         create(node, customer("bob"), "eu");
+        // An erased event that was published before the worker started would get a tombstone as a precaution.
+        awaitIdle();
 
         node.eraseTenant(customer("ada").tenant());
         awaitIdle();
