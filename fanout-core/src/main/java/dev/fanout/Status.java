@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -297,7 +298,7 @@ public record Status(
      */
     public boolean isHealthy() {
         return !deaf
-                && problems.stream().noneMatch(problem -> problem.severity() == Severity.ERROR)
+                && problems.stream().noneMatch(problem -> ProblemKind.healthSeverity(problem) == Severity.ERROR)
                 && Stream.concat(
                                 lanes.stream().map(Lane::lag),
                                 allChildren().stream().map(Child::lag))

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.admin;
 
-import static dev.fanout.internal.admin.ProblemFinder.severity;
 import static dev.fanout.internal.admin.ProblemText.backlog;
 import static dev.fanout.internal.admin.ProblemText.count;
 import static dev.fanout.internal.admin.ProblemText.duration;
@@ -14,7 +13,6 @@ import dev.fanout.Rebuild;
 import dev.fanout.Status;
 import dev.fanout.Status.Lag;
 import dev.fanout.Status.Problem;
-import dev.fanout.Status.Severity;
 import dev.fanout.Status.State;
 import dev.fanout.internal.lag.HandlerOutageStatusStore;
 import dev.fanout.internal.ratelimit.ThrottledChildren;
@@ -23,6 +21,7 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -72,9 +71,8 @@ final class ChildProblemFinder {
         }
 
         /** Returns a problem that is an error once the child is stuck. */
-        Problem delayed(String kind, String condition, String cause, String remedy) {
-            return new Problem(
-                    kind, name(), severity(isStuck()), name() + " " + condition + backlog(lag()), cause, remedy);
+        Problem delayed(ProblemKind kind, String condition, String cause, String remedy) {
+            return kind.problem(isStuck(), name(), name() + " " + condition + backlog(lag()), cause, remedy);
         }
 
         /** Returns the cause of the newest failure that still holds up delivery. */
@@ -105,7 +103,8 @@ final class ChildProblemFinder {
         Optional<Problem> delivery = delivery(child)
                 .filter(found -> rebuildFailure.isEmpty()
                         || !isRebuiltInPlace(child)
-                        || !List.of("stuck", "late", "store_down").contains(found.kind()));
+                        || Stream.of(ProblemKind.STUCK, ProblemKind.LATE, ProblemKind.STORE_DOWN)
+                                .noneMatch(kind -> kind.is(found)));
         return Stream.of(
                         rebuildFailure,
                         delivery,
@@ -129,10 +128,9 @@ final class ChildProblemFinder {
         Optional<String> stalled = child.rebuild().flatMap(RebuildCoordinator::failure);
         String name = child.attachment().declared();
         return stalled.or(() -> backfilling && !child.attachment().paused() ? child.currentFailure() : Optional.empty())
-                .map(cause -> new Problem(
-                        "rebuild_failing",
+                .map(cause -> ProblemKind.REBUILD_FAILING.problem(
+                        backfilling && (stalled.isPresent() || child.isStuck()),
                         child.name(),
-                        severity(backfilling && (stalled.isPresent() || child.isStuck())),
                         "the rebuild of " + name + " is failing",
                         firstLine(cause),
                         "Fix the cause; the rebuild retries by itself. To give up, run `fanout rebuild --cancel " + name
@@ -151,10 +149,8 @@ final class ChildProblemFinder {
         return survey.layout().attachments().stream()
                 .filter(other -> other.declared().equals(name) && other.delay().compareTo(delay) > 0)
                 .findFirst()
-                .map(generation -> new Problem(
-                        "rebuild_stalled",
+                .map(generation -> ProblemKind.REBUILD_STALLED.problem(
                         name,
-                        Severity.WARNING,
                         "the rebuild of " + name + " cannot switch while events keep arriving",
                         "the child's delay was shortened to " + duration(delay) + ", but " + generation.child()
                                 + " keeps " + duration(generation.delay()),
@@ -165,7 +161,7 @@ final class ChildProblemFinder {
         String name = child.name();
         if (child.attachment().paused()) {
             return Optional.of(child.delayed(
-                    "paused",
+                    ProblemKind.PAUSED,
                     "is paused",
                     "it receives no events until it is resumed",
                     "Run `fanout resume " + name + "` before retention removes events that it has not read."));
@@ -173,7 +169,7 @@ final class ChildProblemFinder {
         if (live.stream()
                 .noneMatch(node -> node.children().contains(child.attachment().declared()))) {
             return Optional.of(child.delayed(
-                    "unowned",
+                    ProblemKind.UNOWNED,
                     "has no node",
                     "no running node declares this child",
                     live.isEmpty()
@@ -185,14 +181,17 @@ final class ChildProblemFinder {
             return child.attachment().isCopy()
                     ? Optional.empty()
                     : Optional.of(child.delayed(
-                            "store_down", "is failing", failure.get(), "Fix the cause; delivery resumes by itself."));
+                            ProblemKind.STORE_DOWN,
+                            "is failing",
+                            failure.get(),
+                            "Fix the cause; delivery resumes by itself."));
         }
         Optional<RateLimits.Limit> limit =
                 child.lag().state() == State.BURST ? throttlingLimit(child) : Optional.empty();
         if (limit.isPresent()) {
             RateLimits.Target target = limit.get().target();
             return Optional.of(child.delayed(
-                    "throttled",
+                    ProblemKind.THROTTLED,
                     "is throttled to " + limit.get().rate(),
                     "events wait for the rate limit of " + target,
                     "No action is needed while the lag is acceptable. To raise the limit, run `fanout rate set "
@@ -204,13 +203,13 @@ final class ChildProblemFinder {
             case OK -> Optional.empty();
             case BURST ->
                 Optional.of(child.delayed(
-                        "late",
+                        ProblemKind.LATE,
                         "is late",
                         "no delivery is failing; " + suspect(child, "is working off a backlog, or is blocked"),
                         "No action is needed while the lag falls: see `fanout watch`."));
             case STUCK ->
                 Optional.of(child.delayed(
-                        "stuck",
+                        ProblemKind.STUCK,
                         "is stuck",
                         "no delivery is failing; " + suspect(child, "may be slow, blocked or dead"),
                         "Look for a hanging call in the owner's thread dump, and run `fanout doctor`."));
@@ -242,17 +241,15 @@ final class ChildProblemFinder {
         Duration delay = child.attachment().delay();
         return survey.layout().stream(child.attachment().stream())
                 .filter(stream -> nearsRetention(late, stream.retention().minus(delay)))
-                .map(stream -> new Problem(
-                        "retention_near",
+                .map(stream -> ProblemKind.RETENTION_NEAR.problem(
                         child.name(),
-                        Severity.ERROR,
                         child.name() + " is about to lose events to retention",
                         "its oldest unread event is " + duration(late.plus(delay)) + " old, and stream " + stream.name()
                                 + " keeps events for " + duration(stream.retention())
                                 + obstacle.map(found -> "; " + found.cause()).orElse(""),
                         (child.attachment().paused()
                                         ? "Run `fanout resume " + child.name() + "`"
-                                        : obstacle.filter(found -> found.kind().equals("throttled"))
+                                        : obstacle.filter(ProblemKind.THROTTLED::is)
                                                         .isPresent()
                                                 ? "Raise the limit with `fanout rate set`"
                                                 : "Let the child catch up")
@@ -275,10 +272,8 @@ final class ChildProblemFinder {
         }
         String name = child.name();
         if (child.rebuild().isPresent()) {
-            return Optional.of(new Problem(
-                    "rebuilding",
+            return Optional.of(ProblemKind.REBUILDING.problem(
                     name,
-                    Severity.WARNING,
                     name + " is being rebuilt",
                     firstLine(child.rebuild().get().toString()),
                     "Its store is incomplete until the rebuild ends: see `fanout rebuild --follow " + name + "`."));
@@ -292,13 +287,8 @@ final class ChildProblemFinder {
                         .map(difference -> "a drill found a difference: " + firstLine(difference))
                         .orElse(
                                 "its store was emptied, the database was restored, or a rebuild was cancelled or forced");
-        return Optional.of(new Problem(
-                lost > 0 ? "lost_records" : "needs_rebuild",
-                name,
-                Severity.WARNING,
-                name + " needs a rebuild",
-                cause,
-                "Run `fanout rebuild " + name + "`."));
+        return Optional.of((lost > 0 ? ProblemKind.LOST_RECORDS : ProblemKind.NEEDS_REBUILD)
+                .problem(name, name + " needs a rebuild", cause, "Run `fanout rebuild " + name + "`."));
     }
 
     private Optional<Problem> parked(Subject child) {
@@ -320,10 +310,8 @@ final class ChildProblemFinder {
                 cause = "the events are being requeued or discarded";
             }
         }
-        return Optional.of(new Problem(
-                "parked_events",
+        return Optional.of(ProblemKind.PARKED_EVENTS.problem(
                 name,
-                Severity.WARNING,
                 name + " has " + count(parked, "parked event"),
                 cause,
                 "Run `fanout " + command + " " + name + "`. Fix the cause and requeue, or discard."));

@@ -8,7 +8,6 @@ import dev.fanout.ChildSpec;
 import dev.fanout.Queue;
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
-import dev.fanout.Status.Severity;
 import dev.fanout.Status.State;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.spi.Layout;
@@ -16,6 +15,7 @@ import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.ItemRetries.Stalled;
+import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -28,34 +28,33 @@ import java.util.stream.Stream;
 /** Builds the one list of problems that the command line, the console, Actuator and the meters show. */
 final class ProblemFinder {
 
-    /** Stands for every kind that {@link #CAUSES_FIRST} does not list. */
-    private static final String OTHER = "*";
-
     /** Within a severity, each kind precedes the kinds that it can cause. */
-    private static final List<String> CAUSES_FIRST = List.of(
-            "no_nodes",
-            "dead_node",
-            "relay_stuck",
-            "unowned",
-            "rebuild_failing",
-            "store_down",
-            "store_emptied",
-            "retention_near",
-            "paused",
-            "unconsumed_queue",
-            "stuck",
-            "lost_records",
-            "needs_rebuild",
-            "queue_filter_failing",
-            "queue_items_stalled",
-            "parked_events",
-            "dead_queue_items",
-            OTHER,
-            "rebuilding",
-            "throttled",
-            "relay_late",
-            "late",
-            "listen_down");
+    private static final List<ProblemKind> CAUSES_FIRST = List.of(
+            ProblemKind.NO_NODES,
+            ProblemKind.DEAD_NODE,
+            ProblemKind.RELAY_STUCK,
+            ProblemKind.UNOWNED,
+            ProblemKind.REBUILD_FAILING,
+            ProblemKind.STORE_DOWN,
+            ProblemKind.STORE_EMPTIED,
+            ProblemKind.RETENTION_NEAR,
+            ProblemKind.PAUSED,
+            ProblemKind.UNCONSUMED_QUEUE,
+            ProblemKind.STUCK,
+            ProblemKind.LOST_RECORDS,
+            ProblemKind.NEEDS_REBUILD,
+            ProblemKind.QUEUE_FILTER_FAILING,
+            ProblemKind.QUEUE_ITEMS_STALLED,
+            ProblemKind.PARKED_EVENTS,
+            ProblemKind.DEAD_QUEUE_ITEMS);
+
+    /** These follow every other kind of their severity. */
+    private static final List<ProblemKind> SYMPTOMS = List.of(
+            ProblemKind.REBUILDING,
+            ProblemKind.THROTTLED,
+            ProblemKind.RELAY_LATE,
+            ProblemKind.LATE,
+            ProblemKind.LISTEN_DOWN);
 
     /** A relay that has not polled for this long is not merely slow. */
     private static final Duration SILENT_AFTER = Duration.ofSeconds(10);
@@ -85,10 +84,8 @@ final class ProblemFinder {
         checkChildren();
         checkQueues(queues);
         if (status.deaf()) {
-            problems.add(new Problem(
-                    "listen_down",
+            problems.add(ProblemKind.LISTEN_DOWN.problem(
                     "this process",
-                    Severity.WARNING,
                     "this process has lost its LISTEN connection",
                     "the database responds, but the connection cannot be restored, so delivery continues by polling",
                     "Check the direct connection and the database's connection limits."));
@@ -99,12 +96,11 @@ final class ProblemFinder {
     }
 
     private static int rank(Problem problem) {
-        return CAUSES_FIRST.indexOf(CAUSES_FIRST.contains(problem.kind()) ? problem.kind() : OTHER);
-    }
-
-    /** A lag decides the severity of what delays it, so that an error means the same as in {@link Status#isHealthy}. */
-    static Severity severity(boolean stuck) {
-        return stuck ? Severity.ERROR : Severity.WARNING;
+        return ProblemKind.of(problem.kind())
+                .map(kind -> CAUSES_FIRST.contains(kind)
+                        ? CAUSES_FIRST.indexOf(kind) - CAUSES_FIRST.size()
+                        : SYMPTOMS.indexOf(kind) + 1)
+                .orElse(0);
     }
 
     private void checkNodes() {
@@ -113,10 +109,9 @@ final class ProblemFinder {
                             status.lanes().stream().map(Status.Lane::lag),
                             status.allChildren().stream().map(Status.Child::lag))
                     .anyMatch(lag -> lag.state() == State.STUCK);
-            problems.add(new Problem(
-                    "no_nodes",
+            problems.add(ProblemKind.NO_NODES.problem(
+                    stuck,
                     "nodes",
-                    severity(stuck),
                     "no node is running",
                     silent.isEmpty()
                             ? "every node has stopped, or none has started"
@@ -129,10 +124,9 @@ final class ProblemFinder {
             boolean stuck = status.allChildren().stream()
                     .anyMatch(child -> child.lag().state() == State.STUCK
                             && node.children().contains(child.child()));
-            problems.add(new Problem(
-                    "dead_node",
+            problems.add(ProblemKind.DEAD_NODE.problem(
+                    stuck,
                     node.name().substring(0, Math.min(node.name().length(), 500)),
-                    severity(stuck),
                     "node " + node.name() + " is dead, frozen or cut off from the database",
                     "it has sent no heartbeat for over " + duration(node.leaseLength()),
                     "Restart it. Other nodes take over the children that they declare."));
@@ -145,18 +139,17 @@ final class ProblemFinder {
             return;
         }
         boolean stuck = lag.state() == State.STUCK;
-        problems.add(new Problem(
-                stuck ? "relay_stuck" : "relay_late",
-                "lane/" + lane.lane(),
-                severity(stuck),
-                "lane " + lane.lane() + " is " + (stuck ? "stuck" : "late") + backlog(lag),
-                lane.silence()
-                        .map(silence -> (silence.compareTo(SILENT_AFTER) > 0
-                                        ? "the relay's node is dead, frozen or cut off from the database; it"
-                                        : "the relay")
-                                + " last polled " + duration(silence) + " ago")
-                        .orElse("no node runs the relay"),
-                live.isEmpty() ? "Start the application." : "Check the nodes' logs, and run `fanout doctor`."));
+        problems.add((stuck ? ProblemKind.RELAY_STUCK : ProblemKind.RELAY_LATE)
+                .problem(
+                        "lane/" + lane.lane(),
+                        "lane " + lane.lane() + " is " + (stuck ? "stuck" : "late") + backlog(lag),
+                        lane.silence()
+                                .map(silence -> (silence.compareTo(SILENT_AFTER) > 0
+                                                ? "the relay's node is dead, frozen or cut off from the database; it"
+                                                : "the relay")
+                                        + " last polled " + duration(silence) + " ago")
+                                .orElse("no node runs the relay"),
+                        live.isEmpty() ? "Start the application." : "Check the nodes' logs, and run `fanout doctor`."));
     }
 
     /** An item can die or be requeued between two queries, so the stalled items are read before and after the dead ones. */
@@ -184,7 +177,7 @@ final class ProblemFinder {
     private boolean isExplained(Problem problem) {
         return problems.stream()
                 .anyMatch(found -> found.subject().equals(problem.subject())
-                        && (found.kind().equals(problem.kind()) || found.kind().equals("store_down")));
+                        && (found.kind().equals(problem.kind()) || ProblemKind.STORE_DOWN.is(found)));
     }
 
     private void checkChildren() {

@@ -7,12 +7,12 @@ import static dev.fanout.internal.admin.ProblemText.duration;
 import dev.fanout.EntityRef;
 import dev.fanout.Queue;
 import dev.fanout.Status.Problem;
-import dev.fanout.Status.Severity;
 import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.ItemRetries;
 import dev.fanout.spi.internal.ItemRetries.Stalled;
+import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,19 +44,15 @@ final class QueueProblems {
                         : FailureText.firstLine(items.cause()))
                 + " (oldest in " + describe(items.tenant(), items.instance()) + ")";
         if (items.requeued()) {
-            return new Problem(
-                    "dead_queue_items",
+            return ProblemKind.DEAD_QUEUE_ITEMS.problem(
                     name,
-                    Severity.WARNING,
                     name + " is retrying " + count(items.items(), "dead item"),
                     cause,
                     "Run `fanout queue depths " + name
                             + "`. Fix the cause, or discard the items once they are dead again.");
         }
-        return new Problem(
-                "queue_items_stalled",
+        return ProblemKind.QUEUE_ITEMS_STALLED.problem(
                 name,
-                Severity.WARNING,
                 name + " keeps retrying " + count(items.items(), "item") + ", waiting for up to "
                         + duration(items.age()),
                 cause,
@@ -69,10 +65,8 @@ final class QueueProblems {
         layout.attachment(name)
                 .flatMap(attachment -> layout.stream(attachment.stream()))
                 .filter(stream -> ChildProblemFinder.nearsRetention(queue.behind(), stream.retention()))
-                .ifPresent(stream -> problems.add(new Problem(
-                        "retention_near",
+                .ifPresent(stream -> problems.add(ProblemKind.RETENTION_NEAR.problem(
                         name,
-                        Severity.ERROR,
                         "an instance of " + name + " is about to lose events to retention",
                         "the instance is full or failing; its oldest unread event is " + duration(queue.behind())
                                 + " old, and stream " + stream.name() + " keeps events for "
@@ -80,10 +74,8 @@ final class QueueProblems {
                         "Run `fanout queue depths " + name + "`. Let the instance catch up or remove it, or declare a"
                                 + " longer retention(..) for the stream.")));
         if (queue.lost() > 0) {
-            problems.add(new Problem(
-                    "queue_lost_records",
+            problems.add(ProblemKind.QUEUE_LOST_RECORDS.problem(
                     name,
-                    Severity.WARNING,
                     "an instance of " + name + " may have missed events",
                     "retention removed " + count(queue.lost(), "record") + " before lagging instances read them",
                     "Find the instance with Queue.instances(..), and repair what its consumer missed. To clear this"
@@ -91,20 +83,16 @@ final class QueueProblems {
         }
         String filterFailure = queue.filterFailure();
         if (filterFailure != null) {
-            problems.add(new Problem(
-                    "queue_filter_failing",
+            problems.add(ProblemKind.QUEUE_FILTER_FAILING.problem(
                     name,
-                    Severity.WARNING,
                     "the filter of an instance of " + name + " is failing",
                     FailureText.firstLine(filterFailure),
                     "Run `fanout queue depths " + name + "`. Fix the filter, then requeue what it parked."));
         }
         Queue.Depth unclaimed = queue.longestUnclaimed();
         if (unclaimed != null && queue.unclaimed().compareTo(UNCONSUMED_AFTER) > 0) {
-            problems.add(new Problem(
-                    "unconsumed_queue",
+            problems.add(ProblemKind.UNCONSUMED_QUEUE.problem(
                     name,
-                    Severity.WARNING,
                     name + " has an instance without a consumer",
                     "no consumer has claimed an item of " + describe(unclaimed) + " for " + duration(queue.unclaimed())
                             + "; it holds " + count(unclaimed.items(), "item"),
@@ -112,10 +100,8 @@ final class QueueProblems {
         }
         Queue.Depth lastDead = queue.lastDead();
         if (lastDead != null) {
-            problems.add(new Problem(
-                    "dead_queue_items",
+            problems.add(ProblemKind.DEAD_QUEUE_ITEMS.problem(
                     name,
-                    Severity.WARNING,
                     name + " has " + (queue.truncated() ? "at least " : "") + count(queue.dead(), "dead item"),
                     FailureText.firstLine(Objects.requireNonNullElse(queue.cause(), "unknown")) + " (last in "
                             + describe(lastDead) + ")",

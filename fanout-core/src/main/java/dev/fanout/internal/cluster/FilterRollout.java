@@ -4,8 +4,6 @@ package dev.fanout.internal.cluster;
 import dev.fanout.ChildSpec;
 import dev.fanout.Event;
 import dev.fanout.Settings;
-import dev.fanout.Status.Problem;
-import dev.fanout.Status.Severity;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.DeclaredFilter;
@@ -17,6 +15,7 @@ import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.FilterHistories;
 import dev.fanout.spi.internal.FilterHistories.FilterHistory;
+import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -57,7 +56,6 @@ public final class FilterRollout {
     private static final String MARK_DUE = "mark ";
 
     private static final int MAX_NOTES = 256;
-    private static final String PROBLEM = "filter_rollout";
     private static final Duration PROBLEM_VALIDITY = Duration.ofDays(1);
 
     private final Store<?> store;
@@ -284,7 +282,7 @@ public final class FilterRollout {
                         .filter(attachment -> !attachment.isCopy() || hasHadOwner(attachment, survey))
                         .forEach(attachment -> source.markIncomplete(attachment.no()));
                 update(Set.of(), due, own);
-                store.distances().resolve(PROBLEM, child);
+                store.distances().resolve(ProblemKind.FILTER_ROLLOUT.id(), child);
                 LOG.warn(
                         "child={} is marked as in need of a rebuild: nodes with another filter have passed events that this"
                                 + " node's filter accepts",
@@ -328,7 +326,7 @@ public final class FilterRollout {
 
         private void report(String cause, String remedy) {
             LOG.warn("child={} {}. {}", child, cause, remedy);
-            store.distances().report(new Problem(PROBLEM, child, Severity.WARNING, cause, remedy), PROBLEM_VALIDITY);
+            store.distances().report(ProblemKind.FILTER_ROLLOUT.problem(child, cause, remedy), PROBLEM_VALIDITY);
         }
     }
 }

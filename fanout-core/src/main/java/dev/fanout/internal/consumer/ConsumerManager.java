@@ -6,7 +6,6 @@ import dev.fanout.ConsumerSpec;
 import dev.fanout.FanoutListener;
 import dev.fanout.Settings;
 import dev.fanout.Status.Problem;
-import dev.fanout.Status.Severity;
 import dev.fanout.internal.lag.HandlerOutageStatusStore;
 import dev.fanout.internal.lag.StallReporter;
 import dev.fanout.internal.log.QueueItemEventCache;
@@ -18,6 +17,7 @@ import dev.fanout.internal.runtime.WorkerRunner;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.ItemRetries;
+import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -159,10 +159,8 @@ public final class ConsumerManager {
     }
 
     private static Problem hanging(ClaimedItem item, Duration limit) {
-        return new Problem(
-                "queue_handler_hanging",
+        return ProblemKind.QUEUE_HANDLER_HANGING.problem(
                 item.queue(),
-                Severity.WARNING,
                 "a handler call for instance " + item.instance() + " of tenant " + item.tenant() + " has run for over "
                         + limit.toMinutes() + " min",
                 "Find the call in the consumer's thread dump. If it needs that long, raise ConsumerSpec.lease(..).");

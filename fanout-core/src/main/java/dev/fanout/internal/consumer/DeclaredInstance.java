@@ -9,13 +9,13 @@ import dev.fanout.Outcome;
 import dev.fanout.Queue;
 import dev.fanout.Settings;
 import dev.fanout.Status.Problem;
-import dev.fanout.Status.Severity;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.topology.Filters;
 import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.Queues.Registration;
 import dev.fanout.spi.Queues.Subscription;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -38,7 +38,6 @@ final class DeclaredInstance {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(DeclaredInstance.class);
     private static final int PAGE = 10_000;
-    private static final String UNHANDLED = "items_unhandled";
     private static final int MAX_REPORTED_TYPES = 20;
     private static final Duration PROBLEM_VALIDITY = Duration.ofDays(1);
 
@@ -56,7 +55,7 @@ final class DeclaredInstance {
     /** The stored filters that other processes have written since this one declared the instance. */
     private final Set<Filter> writtenLater = new HashSet<>();
     /** When each kind of problem was last reported. */
-    private final Map<String, Long> reportedAt = new HashMap<>();
+    private final Map<ProblemKind, Long> reportedAt = new HashMap<>();
     /** The types of the items that this process has made dead, because no release handles them. */
     private final Set<String> unhandledTypes = new TreeSet<>();
 
@@ -124,7 +123,7 @@ final class DeclaredInstance {
         if (!Filters.covers(now.filter(), spec.filter())) {
             awaitsNode = write(Filters.union(now.filter(), spec.filter()));
             report(
-                    "instance_filter_narrowed",
+                    ProblemKind.INSTANCE_FILTER_NARROWED,
                     "another process narrowed the instance's filter, and this one has restored it. Events that only the"
                             + " wider filter accepts were not enqueued meanwhile",
                     "Check whether such events were appended. Upgrade fanout in all processes, and do not register a declared"
@@ -213,10 +212,10 @@ final class DeclaredInstance {
 
     private synchronized Outcome unhandled(Event event) {
         if (unhandledTypes.size() < MAX_REPORTED_TYPES && unhandledTypes.add(event.type())) {
-            reportedAt.remove(UNHANDLED);
+            reportedAt.remove(ProblemKind.ITEMS_UNHANDLED);
         }
         report(
-                UNHANDLED,
+                ProblemKind.ITEMS_UNHANDLED,
                 "no running release handles items of the types " + unhandledTypes
                         + ", so they are dead; Queue.depths counts the dead items, and Queue.dead lists them",
                 "After a rollback, deploy the release that handles them, then requeue the dead items. Nothing, if their"
@@ -325,13 +324,12 @@ final class DeclaredInstance {
     }
 
     /** Reports each kind of problem at most once a minute. */
-    private synchronized void report(String kind, String cause, String remedy) {
+    private synchronized void report(ProblemKind kind, String cause, String remedy) {
         long now = store.platform().nanoTime();
         Long last = reportedAt.get(kind);
         if (last == null || now - last >= Duration.ofMinutes(1).toNanos()) {
             LOG.warn("queue={} instance={} {}. {}", queue, spec.id(), cause, remedy);
-            Problem problem =
-                    new Problem(kind, queue, Severity.WARNING, "instance '" + spec.id() + "': " + cause, remedy);
+            Problem problem = kind.problem(queue, "instance '" + spec.id() + "': " + cause, remedy);
             store.distances().report(problem, PROBLEM_VALIDITY);
             reportedAt.put(kind, now);
         }

@@ -22,6 +22,7 @@ import dev.fanout.spi.Distances.Reading;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -259,7 +260,7 @@ public final class LagMonitor implements Worker {
                         .filter(known.negate())
                         .map(place -> classify(place, pipeline, stuck, throttled, now))
                         .toList(),
-                reading.problems());
+                reading.problems().stream().map(ProblemKind::classify).toList());
         Set<String> there = lags(status.lanes(), status.allChildren()).keySet();
         trends.keySet().retainAll(there);
         stalls.keySet().retainAll(there);

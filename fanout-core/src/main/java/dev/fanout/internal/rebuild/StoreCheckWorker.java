@@ -2,8 +2,6 @@
 package dev.fanout.internal.rebuild;
 
 import dev.fanout.Projection;
-import dev.fanout.Status.Problem;
-import dev.fanout.Status.Severity;
 import dev.fanout.internal.cluster.Resource.PartitionResource;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.runtime.CallWatchdog;
@@ -15,6 +13,7 @@ import dev.fanout.spi.Causes;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -30,7 +29,6 @@ import org.jspecify.annotations.Nullable;
 final class StoreCheckWorker implements Worker {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(StoreCheckWorker.class);
-    private static final String UNCHECKED = "store_unchecked";
     private static final Duration INTERVAL = Duration.ofSeconds(5);
     private static final Duration WHILE_EMPTYING = Duration.ofMillis(50);
 
@@ -112,7 +110,7 @@ final class StoreCheckWorker implements Worker {
         }
         // A previous owner may have reported the failure.
         if (repeats && id.isPresent() && (failing || compared == null)) {
-            store.distances().resolve(UNCHECKED, attachment.child());
+            store.distances().resolve(ProblemKind.STORE_UNCHECKED.id(), attachment.child());
         }
         failing = false;
         if (id.isPresent() && !id.get().equals(compared)) {
@@ -148,10 +146,8 @@ final class StoreCheckWorker implements Worker {
         failing = true;
         store.distances()
                 .report(
-                        new Problem(
-                                UNCHECKED,
+                        ProblemKind.STORE_UNCHECKED.problem(
                                 attachment.child(),
-                                Severity.WARNING,
                                 "cannot check whether the derived store was emptied: " + FailureText.summary(failure),
                                 "Check the connection to the derived store, and the account's permissions."),
                         INTERVAL.multipliedBy(3).plus(context.settings().handlerTimeout()));

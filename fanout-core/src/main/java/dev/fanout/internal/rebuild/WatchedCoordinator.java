@@ -3,13 +3,13 @@ package dev.fanout.internal.rebuild;
 
 import dev.fanout.Rebuild.State;
 import dev.fanout.Status.Problem;
-import dev.fanout.Status.Severity;
 import dev.fanout.internal.lag.StallReporter;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -66,10 +66,8 @@ final class WatchedCoordinator implements Worker {
         String activity = rebuild.state() == State.COMPARING ? "comparing" : "dropping";
         return Optional.ofNullable(unfinished)
                 .filter(steps -> platform.nanoTime() - steps.since() >= STALLED_AFTER.toNanos())
-                .map(steps -> new Problem(
-                        "rebuild_stalled",
+                .map(steps -> ProblemKind.REBUILD_STALLED.problem(
                         rebuild.child(),
-                        Severity.WARNING,
                         activity + " generation " + rebuild.generation() + " makes no progress: " + steps.cause(),
                         "See the log or the thread dump of the node that owns " + name()
                                 + ". The rebuild retries by itself."));

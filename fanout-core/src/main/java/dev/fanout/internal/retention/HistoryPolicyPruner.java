@@ -8,6 +8,7 @@ import dev.fanout.spi.internal.HistoryPolicies;
 import dev.fanout.spi.internal.HistoryPolicies.Batch;
 import dev.fanout.spi.internal.HistoryPolicies.Routes;
 import dev.fanout.spi.internal.HistoryPolicies.Rule;
+import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -28,7 +29,6 @@ import java.util.Set;
 final class HistoryPolicyPruner {
 
     private static final int BATCH_SIZE = 5_000;
-    private static final String HELD = "history_held";
 
     /** A rebuild holds the history routinely, so only a lasting hold is a problem. */
     private static final int PAUSES_BEFORE_REPORT = 60;
@@ -107,7 +107,7 @@ final class HistoryPolicyPruner {
         long now = store.platform().nanoTime();
         for (String child : Set.copyOf(heldSince.keySet())) {
             if (!holders.contains(child)) {
-                store.distances().resolve(HELD, child);
+                store.distances().resolve(ProblemKind.HISTORY_HELD.id(), child);
                 heldSince.remove(child);
             }
         }
@@ -121,10 +121,8 @@ final class HistoryPolicyPruner {
     }
 
     private static Status.Problem held(String child) {
-        return new Status.Problem(
-                HELD,
+        return ProblemKind.HISTORY_HELD.problem(
                 child,
-                Status.Severity.WARNING,
                 "the history policy removes no events that reach this child, because it is being rebuilt or is further"
                         + " behind than its stream's retention",
                 "let the child catch up, finish or cancel its rebuild, or detach it");

@@ -4,11 +4,11 @@ package dev.fanout.internal.retention;
 import dev.fanout.ChildSpec;
 import dev.fanout.Settings;
 import dev.fanout.Status.Problem;
-import dev.fanout.Status.Severity;
 import dev.fanout.internal.topology.EventsBeforeAttachment;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -21,8 +21,6 @@ import java.util.Set;
  * usually because retention had removed it. Their cursors lose nothing, so no count shows what their stores lack.
  */
 public final class LateStartMonitor {
-
-    private static final String KIND = "late_start";
 
     /** Three sweeps, so that the report expires soon after the last node that declares the child has stopped. */
     private static final int VALID_INTERVALS = 90;
@@ -60,7 +58,7 @@ public final class LateStartMonitor {
         lateByEpoch = known;
         for (String child : reported) {
             if (!late.contains(child)) {
-                store.distances().resolve(KIND, child);
+                store.distances().resolve(ProblemKind.LATE_START.id(), child);
             }
         }
         reported = late;
@@ -72,10 +70,8 @@ public final class LateStartMonitor {
     }
 
     private static Problem problem(String child) {
-        return new Problem(
-                KIND,
+        return ProblemKind.LATE_START.problem(
                 child,
-                Severity.WARNING,
                 "the child is declared fromBeginning(), but has not received the oldest events: retention had removed"
                         + " them, or it or a child upstream was attached at the tail",
                 "rebuild the child; if it does not need those events, remove fromBeginning() from its declaration");

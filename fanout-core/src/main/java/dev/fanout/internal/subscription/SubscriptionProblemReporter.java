@@ -2,11 +2,11 @@
 package dev.fanout.internal.subscription;
 
 import dev.fanout.Status.Problem;
-import dev.fanout.Status.Severity;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -95,8 +95,7 @@ final class SubscriptionProblemReporter implements Worker {
             if (stale) {
                 add(
                         problems,
-                        "subscription_stale",
-                        Severity.ERROR,
+                        ProblemKind.SUBSCRIPTION_STALE,
                         "subscribers of " + subject + " receive no current events",
                         Objects.requireNonNullElse(
                                 reader.failure(), "the reader is behind, or waits for the database or an upcaster"),
@@ -108,8 +107,7 @@ final class SubscriptionProblemReporter implements Worker {
             if (slow > 0 && !stale) {
                 add(
                         problems,
-                        "subscriber_slow",
-                        Severity.WARNING,
+                        ProblemKind.SUBSCRIBER_SLOW,
                         slow + " of " + cursors.size() + " subscribers of " + subject + " are late",
                         "a subscriber blocks, is slower than the stream, or keeps failing in onGap",
                         "Take a thread dump of that process. Give writes to clients a timeout.");
@@ -120,8 +118,7 @@ final class SubscriptionProblemReporter implements Worker {
                     .findFirst()
                     .ifPresent(failure -> add(
                             problems,
-                            "subscriber_failing",
-                            Severity.WARNING,
+                            ProblemKind.SUBSCRIBER_FAILING,
                             "a subscriber of " + subject + " has missed events in the last minute",
                             failure,
                             "Fix the cause, which that process has logged. The subscriber was given a gap."));
@@ -129,13 +126,7 @@ final class SubscriptionProblemReporter implements Worker {
         return problems;
     }
 
-    private void add(
-            Map<String, Problem> problems,
-            String kind,
-            Severity severity,
-            String summary,
-            String cause,
-            String remedy) {
-        problems.put(kind, new Problem(kind, subject, severity, summary, cause, remedy));
+    private void add(Map<String, Problem> problems, ProblemKind kind, String summary, String cause, String remedy) {
+        problems.put(kind.id(), kind.problem(subject, summary, cause, remedy));
     }
 }

@@ -23,16 +23,14 @@ public final class AuditProblems {
         String name = audit.name();
         List<Status.Problem> problems = new ArrayList<>();
         if (audit.findings() > 0) {
-            problems.add(error(
-                    "audit_findings",
+            problems.add(ProblemKind.AUDIT_FINDINGS.problem(
                     name,
                     "the store is wrong: " + audit.missing() + " missing, " + audit.different() + " different and "
                             + audit.excess() + " excess entries",
                     "List them with `fanout audit " + name + "`, and find their cause. " + correction(audit)));
         }
         audit.repairRefusal()
-                .ifPresent(why -> problems.add(error(
-                        "audit_repair_refused",
+                .ifPresent(why -> problems.add(ProblemKind.AUDIT_REPAIR_REFUSED.problem(
                         name,
                         why,
                         "Check that the expected values are right. "
@@ -41,8 +39,7 @@ public final class AuditProblems {
                                                 + " --max N` with a sufficient cap, or correct the store in another way."
                                         : correction(audit)))));
         if (audit.state() == State.STOPPED) {
-            problems.add(error(
-                    "audit_stopped",
+            problems.add(ProblemKind.AUDIT_STOPPED.problem(
                     name,
                     "no node has run the audit for over a minute",
                     "Start a node that declares it. If it was removed from the code, run `fanout audit remove " + name
@@ -50,14 +47,12 @@ public final class AuditProblems {
             return problems;
         }
         audit.error()
-                .ifPresent(why -> problems.add(error(
-                        "audit_failing",
+                .ifPresent(why -> problems.add(ProblemKind.AUDIT_FAILING.problem(
                         name,
                         "the audit cannot run: " + why,
                         "Check the audit's source and the connection to its store. The audit retries by itself.")));
         if (overdue) {
-            problems.add(error(
-                    "audit_overdue",
+            problems.add(ProblemKind.AUDIT_OVERDUE.problem(
                     name,
                     audit.lastPass()
                             .map(pass -> "no pass has been completed since " + pass.completedAt())
@@ -68,18 +63,14 @@ public final class AuditProblems {
         }
         audit.lastPass()
                 .filter(pass -> pass.skipped() * 10 > pass.checked())
-                .ifPresent(pass -> problems.add(new Status.Problem(
-                        "audit_incomplete",
+                .ifPresent(pass -> problems.add(ProblemKind.AUDIT_INCOMPLETE.problem(
                         name,
-                        Status.Severity.WARNING,
                         "the last pass could not judge " + pass.skipped() + " of " + pass.checked() + " entries",
                         "Check that the child runs and has no parked entities, that the history keeps the newest events, and that the"
                                 + " same row always gives the same content.")));
         if (limitations != null) {
-            problems.add(new Status.Problem(
-                    "audit_partial",
+            problems.add(ProblemKind.AUDIT_PARTIAL.problem(
                     name,
-                    Status.Severity.WARNING,
                     "the audit cannot detect every fault: " + limitations,
                     "Remove the limitation, or accept it with Audit.allowPartial(true) or the property fanout.audits."
                             + name + ".allow-partial=true."));
@@ -92,9 +83,5 @@ public final class AuditProblems {
                 ? "Then run `fanout audit repair " + audit.name() + " --max N`"
                 : "The audit only reads this store, so correct the entries yourself";
         return first + (audit.shadow() ? "." : ", or rebuild the child.");
-    }
-
-    private static Status.Problem error(String kind, String audit, String cause, String remedy) {
-        return new Status.Problem(kind, audit, Status.Severity.ERROR, cause, remedy);
     }
 }

@@ -2,7 +2,6 @@
 package dev.fanout.spi.internal;
 
 import dev.fanout.Status.Problem;
-import dev.fanout.Status.Severity;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Store;
@@ -14,7 +13,7 @@ import java.time.Duration;
  */
 public final class IncompleteRebuilds {
 
-    public static final String KIND = "rebuild_incomplete";
+    public static final String KIND = ProblemKind.REBUILD_INCOMPLETE.id();
 
     private static final Duration UNTIL_RESOLVED = Duration.ofDays(36_500);
 
@@ -27,10 +26,8 @@ public final class IncompleteRebuilds {
 
     /** Reports the generation that a rebuild is filling. */
     public static void report(Store<?> store, Rebuilding rebuild, String reason) {
-        Problem problem = new Problem(
-                KIND,
+        Problem problem = ProblemKind.REBUILD_INCOMPLETE.problem(
                 subject(rebuild.child(), rebuild.generation()),
-                Severity.WARNING,
                 "the rebuilt store may lack data: " + reason,
                 "Append the entities' current state, for example with importBaseline, and rebuild " + rebuild.child()
                         + " again. If it needs none of the pruned events, call fanout.resolve(kind, subject).");

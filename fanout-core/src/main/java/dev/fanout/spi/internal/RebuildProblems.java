@@ -2,7 +2,6 @@
 package dev.fanout.spi.internal;
 
 import dev.fanout.Status.Problem;
-import dev.fanout.Status.Severity;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Rebuilding;
 import java.util.Optional;
@@ -19,10 +18,9 @@ public final class RebuildProblems {
     public static Problem storeEmptied(String attachment) {
         // Readers do not use a generation before its switch.
         boolean serving = !attachment.contains("@");
-        return new Problem(
-                "store_emptied",
+        return ProblemKind.STORE_EMPTIED.problem(
+                serving,
                 attachment,
-                serving ? Severity.ERROR : Severity.WARNING,
                 "the derived store was emptied, recreated or replaced, so it lacks events that were applied",
                 serving
                         ? "Rebuild the child. If it is being rebuilt in place, rebuild it again."
@@ -31,10 +29,8 @@ public final class RebuildProblems {
 
     /** Returns the problem of a blue/green rebuild that does not switch. */
     public static Problem switchBlocked(String child, String cause) {
-        return new Problem(
-                "switch_blocked",
+        return ProblemKind.SWITCH_BLOCKED.problem(
                 child,
-                Severity.WARNING,
                 cause,
                 "Fix the cause and requeue the parked entities, cancel the rebuild, or force the switch.");
     }

@@ -3,7 +3,6 @@ package dev.fanout.spi.internal;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Status.Problem;
-import dev.fanout.Status.Severity;
 import dev.fanout.spi.Causes;
 import java.time.Duration;
 import java.util.List;
@@ -23,7 +22,7 @@ public final class TimerProblems {
     public static final Duration DROPPED_FOR = Duration.ofDays(1);
 
     /** The kind of {@link #skipped}. */
-    public static final String SKIPPED = "timer_skipped";
+    public static final String SKIPPED = ProblemKind.TIMER_SKIPPED.id();
 
     private static final int MAX_SUBJECT = 500;
 
@@ -31,10 +30,8 @@ public final class TimerProblems {
 
     /** Describes a timer whose append has failed. */
     public static Problem refused(String key, EntityRef entity, int attempts, String cause) {
-        return new Problem(
-                "timer_refused",
+        return ProblemKind.TIMER_REFUSED.problem(
                 subject(new Timers.Key(entity.tenant(), key)),
-                Severity.WARNING,
                 "timer '" + key + "' of " + entity + " could not fire in " + attempts + " attempt(s)",
                 cause,
                 "Fix the cause; fanout keeps retrying. To give up, run `fanout cancel-timer`. The view timers lists all"
@@ -43,10 +40,8 @@ public final class TimerProblems {
 
     /** Describes the timer that has been due for the longest time. */
     public static Problem overdue(String key, EntityRef entity, Duration by) {
-        return new Problem(
-                "timers_overdue",
+        return ProblemKind.TIMERS_OVERDUE.problem(
                 "timers",
-                Severity.ERROR,
                 "timers are overdue by up to " + by.toSeconds() + " s",
                 "no node has fired timer '" + key + "' of " + entity
                         + ": none runs a release with timers, they have a backlog, or a transaction holds a lock",
@@ -61,10 +56,8 @@ public final class TimerProblems {
                         && deleted.contains(due.timer().key()))
                 .forEach(due -> last.put(due.timer().entity().type(), due.timer()));
         return last.values().stream()
-                .map(timer -> new Problem(
-                        "timer_dropped",
+                .map(timer -> ProblemKind.TIMER_DROPPED.problem(
                         timer.entity().type(),
-                        Severity.WARNING,
                         "timer '" + timer.key().name() + "' was dropped, because " + timer.entity()
                                 + " was deleted; the log names every dropped timer",
                         "Cancel an entity's timers when you delete it. Schedule an event that must follow a deletion"
@@ -74,10 +67,8 @@ public final class TimerProblems {
 
     /** Describes a child whose timer calls were ignored for events that it may never have received. */
     public static Problem skipped(String child) {
-        return new Problem(
-                SKIPPED,
+        return ProblemKind.TIMER_SKIPPED.problem(
                 child,
-                Severity.WARNING,
                 "a rebuild ignored the child's calls to schedule or cancel timers, and the child may not have received"
                         + " those events before: timers may be missing, or may still be waiting",
                 "Schedule and cancel the timers from your own data, then call fanout.resolve(kind, subject). Or rebuild "

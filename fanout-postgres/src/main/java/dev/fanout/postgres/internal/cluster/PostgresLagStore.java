@@ -16,6 +16,7 @@ import dev.fanout.spi.Causes;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Distances;
+import dev.fanout.spi.internal.ProblemKind;
 import dev.fanout.spi.internal.RebuildProblems;
 import dev.fanout.spi.internal.TableSizes;
 import dev.fanout.spi.internal.TimerProblems;
@@ -202,7 +203,7 @@ public final class PostgresLagStore implements Distances, TableSizes {
                         .add(storeContext.idleTimeout())
                         .add(problem.kind())
                         .addCause(Causes.storable(problem.subject()))
-                        .add(problem.severity().name())
+                        .add(ProblemKind.healthSeverity(problem).name())
                         .addCause(Causes.storable(problem.cause()))
                         .addCause(Causes.storable(problem.remedy()))
                         .add(validFor.toMillis());

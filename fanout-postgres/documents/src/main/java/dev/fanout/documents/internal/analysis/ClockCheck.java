@@ -4,6 +4,7 @@ package dev.fanout.documents.internal.analysis;
 import dev.fanout.Status;
 import dev.fanout.documents.internal.definition.Definition;
 import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.spi.internal.ProblemKind;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -51,10 +52,8 @@ public record ClockCheck(boolean readsClock, boolean isVolatile) {
         }
         boolean swept = definition.sweepBudget() > 0;
         List<Status.Problem> warnings = new ArrayList<>(others);
-        warnings.add(new Status.Problem(
-                "document_clock",
+        warnings.add(ProblemKind.DOCUMENT_CLOCK.problem(
                 definition.name,
-                Status.Severity.WARNING,
                 "Documents " + definition.name
                         + ": the query reads the clock. Only the sweep updates a document as time passes"
                         + (swept ? "." : ", and it is turned off."),

@@ -16,6 +16,7 @@ import dev.fanout.documents.internal.derive.UnboundUse;
 import dev.fanout.documents.internal.sql.Column;
 import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.spi.internal.ProblemKind;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -407,7 +408,7 @@ public final class DefinitionAnalyzer {
                 + (statements.isEmpty() ? "." : ": " + String.join("; ", statements));
         return causes.isEmpty()
                 ? Optional.empty()
-                : Optional.of(warning("document_lookup", String.join("; ", causes), remedy));
+                : Optional.of(warning(ProblemKind.DOCUMENT_LOOKUP, String.join("; ", causes), remedy));
     }
 
     private List<Status.Problem> warnings(List<Read> reads, List<Watch> watches) {
@@ -415,7 +416,7 @@ public final class DefinitionAnalyzer {
         indexWarning(watches).ifPresent(warnings::add);
         if (!doubtfulClauses.isEmpty()) {
             warnings.add(warning(
-                    "document_query",
+                    ProblemKind.DOCUMENT_QUERY,
                     "a subquery uses " + String.join(", and ", doubtfulClauses)
                             + ", so a document may depend on the rows of other documents",
                     "Correlate the subquery with the document's row, or check that the lookups of its tables"
@@ -429,7 +430,7 @@ public final class DefinitionAnalyzer {
                 .toList();
         if (!functions.isEmpty() && definition.usesTriggers()) {
             warnings.add(warning(
-                    "document_function",
+                    ProblemKind.DOCUMENT_FUNCTION,
                     "the query calls " + oneLine(String.join(", ", functions))
                             + ", which may read tables that are not watched",
                     "Add table(..) for each table that the function reads, and name the function in unwatched(..)."));
@@ -437,13 +438,8 @@ public final class DefinitionAnalyzer {
         return warnings;
     }
 
-    private Status.Problem warning(String kind, String cause, String remedy) {
-        return new Status.Problem(
-                kind,
-                definition.name,
-                Status.Severity.WARNING,
-                "Documents " + definition.name + ": " + cause + ".",
-                remedy);
+    private Status.Problem warning(ProblemKind kind, String cause, String remedy) {
+        return kind.problem(definition.name, "Documents " + definition.name + ": " + cause + ".", remedy);
     }
 
     private Relation relation(String kind, String name) throws SQLException {

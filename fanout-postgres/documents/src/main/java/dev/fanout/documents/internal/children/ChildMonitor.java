@@ -5,6 +5,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.spi.internal.ProblemKind;
 import dev.fanout.spi.internal.engine.ChildBackfills;
 import java.util.List;
 import java.util.Optional;
@@ -68,14 +69,14 @@ public final class ChildMonitor {
     private List<Status.Problem> findWarnings(List<AttachedChild> children) {
         Optional<Status.Problem> late = names(children, this::lacksDocuments)
                 .map(names -> warning(
-                        "document_child",
+                        ProblemKind.DOCUMENT_CHILD,
                         "children have not received the documents from before they, or a child upstream, were attached: "
                                 + names,
                         "Run `fanout rebuild CHILD`. If that is refused, as for a queue, call republish(), which"
                                 + " sends all documents to every child again."));
         Optional<Status.Problem> filtered = names(children, child -> child.canKeepStaleDocuments(context.name()))
                 .map(names -> warning(
-                        "document_filter",
+                        ProblemKind.DOCUMENT_FILTER,
                         "children have a filter that can reject a document's update or deletion, which leaves the old document"
                                 + " in their stores: " + names,
                         "Remove the filter and rebuild the store. Put the condition into the query, or let the projection"
@@ -105,11 +106,9 @@ public final class ChildMonitor {
         return names.isEmpty() ? Optional.empty() : Optional.of(String.join(", ", names));
     }
 
-    private Status.Problem warning(String kind, String cause, String remedy) {
-        return new Status.Problem(
-                kind,
+    private Status.Problem warning(ProblemKind kind, String cause, String remedy) {
+        return kind.problem(
                 context.name(),
-                Status.Severity.WARNING,
                 cause,
                 remedy + " To accept this, name the child in Documents.partialChildren(..) or fanout.documents."
                         + context.name() + ".partial-children.");

@@ -13,6 +13,7 @@ import dev.fanout.documents.internal.runtime.RefreshQueue;
 import dev.fanout.documents.internal.runtime.TriggerWidening;
 import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.spi.internal.ProblemKind;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
@@ -219,10 +220,8 @@ public final class DefinitionMonitor {
     }
 
     private Status.Problem invalid(String why) {
-        return new Status.Problem(
-                "document_definition",
+        return ProblemKind.DOCUMENT_DEFINITION.problem(
                 context.name(),
-                Status.Severity.ERROR,
                 why,
                 "Correct the definition or the database. Until then the documents can miss changes.");
     }

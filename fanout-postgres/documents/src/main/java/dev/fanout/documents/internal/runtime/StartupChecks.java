@@ -7,6 +7,7 @@ import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
 import dev.fanout.documents.internal.analysis.CatalogReader;
 import dev.fanout.documents.internal.definition.Definition;
 import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.spi.internal.ProblemKind;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
@@ -41,7 +42,7 @@ final class StartupChecks {
         });
         context.access().requireIfNew(plan);
         plan.warnings().stream()
-                .filter(warning -> warning.kind().equals("document_clock"))
+                .filter(warning -> ProblemKind.DOCUMENT_CLOCK.is(warning))
                 .forEach(warning -> LOG.warn("{} {}", warning.cause(), warning.remedy()));
         if (definition.installTriggers) {
             new TriggerWidening(context, plan).run();
