@@ -127,7 +127,7 @@ public interface Audits {
     List<Finding> findings(String name, int limit);
 
     /**
-     * Requests a new pass, which replaces a running one. Returns at once.
+     * Requests a new pass, which replaces a running one and first rechecks the known findings. Returns at once.
      *
      * @param name the audit's name
      * @return a pass number. The request is fulfilled when {@link Summary#lastPass()} has this number or a higher one
@@ -138,6 +138,8 @@ public interface Audits {
     /**
      * Requests a new pass that ends by repairing its findings, under the rules of {@link Audit#repairUpTo}. Returns at
      * once. An entry that is repaired by a new event stays a finding until the child has applied that event.
+     *
+     * <p>A long pass repairs the known findings in its first seconds, unless it has more findings than the cap by then.
      *
      * @param name the audit's name
      * @param cap the most entries to repair, from 1 to {@link Audit#MAX_REPAIRS}

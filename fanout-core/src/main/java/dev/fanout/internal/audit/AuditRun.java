@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Schedules the tasks of an audit for one pass and the time after it. The tasks fail and back off independently.
  *
- * <p>Recent changes get up to 40 % of the budget, the recheck of findings up to 10 %, and the pass gets the rest.
+ * <p>Recent changes get up to 40 % of the budget, the recheck of findings up to 10 %, and the pass gets the rest. While
+ * most rechecked entries are right, as after a rebuild, the recheck gets 50 %.
  */
 final class AuditRun {
 
@@ -127,10 +128,14 @@ final class AuditRun {
         List<AuditedStore.Key> keys = state.storedFindings() == 0
                 ? List.of()
                 : context.records().findingKeys(audit.name(), lastFinding, limit);
-        comparison.observe(keys).stream().filter(Observation::isRight).forEach(one -> state.clear(one.key()));
+        List<Observation> right =
+                comparison.observe(keys).stream().filter(Observation::isRight).toList();
+        right.forEach(one -> state.clear(one.key()));
         lastFinding = keys.size() < limit ? null : keys.get(keys.size() - 1).id();
         debt += keys.size();
-        return Math.max(audit.tick(), audit.cost(keys.size()) * 10);
+        return right.size() * 2 > keys.size()
+                ? audit.cost(keys.size()) * 2
+                : Math.max(audit.tick(), audit.cost(keys.size()) * 10);
     }
 
     private long readPage() throws Exception {

@@ -106,10 +106,19 @@ final class AuditState {
                         || !databaseTime().isBefore(lastPass.completedAt().plus(pause)));
     }
 
+    /** Returns whether an operator has requested the current pass. */
+    boolean isPassRequested() {
+        return control.requestedPass() == progress.pass();
+    }
+
     /** MUST be saved before the pass reads anything, so that a later request gets a higher number. */
     void startPass(String epoch) {
         long number = Math.max(progress.pass() + 1, control.requestedPass());
-        lastUnlisted = lastUnlisted.max(progress.unlisted());
+        // Findings without stored keys cannot be rechecked, and their number says nothing about a rebuilt store.
+        lastUnlisted = progress.epoch().equals(epoch) ? lastUnlisted.max(progress.unlisted()) : Counts.NONE;
+        if (number == control.requestedPass() && control.requestedCap() > 0) {
+            refusal = null;
+        }
         repairedInPass = 0;
         progress = new Progress(number, epoch, databaseTime(), Phase.EXPECTED, null, 0, 0, Counts.NONE, 0);
     }

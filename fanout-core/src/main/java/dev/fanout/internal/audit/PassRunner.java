@@ -22,6 +22,15 @@ final class PassRunner {
 
     private static final long PAGE_TIME = Duration.ofMillis(250).toNanos();
 
+    /**
+     * The pages that are judged before the known findings are repaired: two seconds of the budget. A source that has become wrong
+     * for many entries then exceeds the cap before anything is written.
+     */
+    private static final int SAMPLE_PAGES = 8;
+
+    /** How long, beyond the grace period, a slow source or a lagging child may delay that sample. */
+    private static final Duration SAMPLE_TIMEOUT = Duration.ofSeconds(10);
+
     private final AuditContext context;
     private final Comparison comparison;
     private final AuditState state;
@@ -29,7 +38,11 @@ final class PassRunner {
     private final Repairer repairer;
     private final Deque<Segment> segments = new ArrayDeque<>();
     private final @Nullable KeyChecksums checksums;
+    private final KnownFindings known;
 
+    private int pages;
+    private long sampleDeadline = Long.MAX_VALUE;
+    private @Nullable Segment sampleEnd;
     private Phase phase;
     private @Nullable String position;
     private boolean isListed;
@@ -50,10 +63,12 @@ final class PassRunner {
         this.phase = progress.phase() == Phase.REPAIR ? Phase.RECHECK : progress.phase();
         this.position = progress.phase() == Phase.REPAIR ? null : progress.position();
         this.checksums = phase == Phase.EXPECTED && position == null ? new KeyChecksums() : null;
+        this.known = new KnownFindings(context, comparison, state, suspects, repairer);
     }
 
     /** Moves the checkpoint behind the pages whose suspects are judged. */
     void advanceCheckpoint() {
+        known.advance();
         while (!segments.isEmpty() && segments.getFirst().openSuspects == 0) {
             Segment done = segments.removeFirst();
             if (done.nextPhase == Phase.DONE) {
@@ -71,12 +86,39 @@ final class PassRunner {
     boolean isReady() {
         return phase != Phase.DONE
                 && suspects.size() < Suspects.CAPACITY
-                && (phase != Phase.RECHECK || segments.isEmpty());
+                && (phase != Phase.RECHECK
+                        || (segments.isEmpty() && !known.isRepairing())
+                        || known.isReady(mayRepairEarly()));
+    }
+
+    /** A pass that has read both sides repairs at its end, unless its suspects delay that. */
+    private boolean mayRepairEarly() {
+        boolean isLate = context.now() >= sampleDeadline;
+        return switch (phase) {
+            case EXPECTED, KEYS -> isLate || (pages >= SAMPLE_PAGES && !segments.contains(sampleEnd));
+            case RECHECK -> isLate && !segments.isEmpty();
+            case REPAIR, DONE -> false;
+        };
     }
 
     /** Processes one page, and returns the number of rows to charge to the budget. */
     int step() throws Exception {
         int limit = Math.min(comparison.batchSize(), context.audit().rowsIn(PAGE_TIME));
+        if (known.isReady(mayRepairEarly())) {
+            return known.step(limit);
+        }
+        if (sampleDeadline == Long.MAX_VALUE) {
+            sampleDeadline = context.now()
+                    + SAMPLE_TIMEOUT.plus(context.audit().settings().grace()).toNanos();
+        }
+        int rows = readPage(limit);
+        if (++pages == SAMPLE_PAGES) {
+            sampleEnd = segments.peekLast();
+        }
+        return rows;
+    }
+
+    private int readPage(int limit) throws Exception {
         return switch (phase) {
             case EXPECTED -> compareExpected(limit);
             case KEYS -> findExcess(context.audit().rowsIn(PAGE_TIME));

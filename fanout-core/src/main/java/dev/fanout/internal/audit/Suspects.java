@@ -5,7 +5,6 @@ import dev.fanout.AuditSource;
 import dev.fanout.AuditedStore;
 import dev.fanout.EntityRef;
 import dev.fanout.spi.Leases;
-import dev.fanout.spi.internal.AuditRecords.Phase;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -75,6 +74,10 @@ final class Suspects {
         return byKey.size();
     }
 
+    boolean contains(AuditedStore.Key key) {
+        return byKey.containsKey(key.id());
+    }
+
     /**
      * Takes the results of a comparison, and returns the number of rows that judging them will read.
      *
@@ -130,7 +133,7 @@ final class Suspects {
         awaitSource();
         awaitChild();
         long now = context.now();
-        boolean repairs = state.progress().phase() == Phase.REPAIR || repairer.isAutomatic();
+        boolean repairs = repairer.isAutomatic() || byKey.values().stream().anyMatch(suspect -> suspect.repair);
         int limit = Math.min(comparison.batchSize(), repairs ? REPAIRS_PER_STEP : Comparison.BATCH);
         List<AuditedStore.Key> due = byKey.values().stream()
                 .filter(suspect -> suspect.dueAt != NOT_YET && suspect.dueAt <= now)

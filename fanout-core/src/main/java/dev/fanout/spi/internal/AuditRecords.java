@@ -212,7 +212,7 @@ public interface AuditRecords {
     /**
      * Requests a new pass. Returns its number, or 0 if the audit is not stored.
      *
-     * @param cap how many entries it may repair; 0 keeps the cap of an unfulfilled request
+     * @param cap how many entries it may repair; 0 keeps the unused cap of an unfulfilled request
      */
     long request(String audit, int cap);
 

@@ -7,6 +7,7 @@ import dev.fanout.Audits.Summary;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -95,8 +96,9 @@ final class AuditCommands implements Action {
 
         @Override
         public Exit run(Session session) {
-            long pass = session.fanout().audits().run(read(session, name.value).name());
-            Summary audit = await(session, name.value, pass, wait);
+            Summary before = read(session, name.value);
+            long pass = session.fanout().audits().run(before.name());
+            Summary audit = await(session, before, pass, wait, now -> false);
             Map<String, Object> json = json(audit, pass);
             if (!hasCompleted(audit, pass)) {
                 return unfinished(session, audit, json, "Requested a pass of " + audit.name() + ".", wait);
@@ -105,7 +107,9 @@ final class AuditCommands implements Action {
         }
     }
 
-    @Command(name = "repair", description = "Start a pass that repairs its findings, unless there are too many.")
+    @Command(
+            name = "repair",
+            description = "Repair the known findings and those of a new pass, unless there are too many.")
     static final class Repair implements Action {
         @Mixin
         Name name = new Name();
@@ -117,6 +121,9 @@ final class AuditCommands implements Action {
                         + " Required with --yes.")
         @Nullable
         Integer max;
+
+        @Option(names = "--whole-pass", description = "Wait for the end of the pass, not only for the known findings.")
+        boolean wholePass;
 
         @Mixin
         WaitOptions wait = new WaitOptions();
@@ -141,12 +148,17 @@ final class AuditCommands implements Action {
             int cap = max != null ? max : (int) Math.min(reviewed.findings(), Audit.MAX_REPAIRS);
             confirm(session, reviewed, cap);
             long pass = session.fanout().audits().repair(reviewed.name(), cap);
-            Summary audit = await(session, reviewed.name(), pass, wait);
+            Predicate<Summary> hasResult = wholePass || wait.skip ? now -> false : new EarlyResult(reviewed);
+            Summary audit = await(session, reviewed, pass, wait, hasResult);
             Map<String, Object> json = json(audit, pass);
             json.put("max", cap);
-            if (!hasCompleted(audit, pass)) {
+            if (!hasCompleted(audit, pass) && !hasResult.test(audit)) {
                 String message = "Requested a repair of up to " + entries(cap) + " of " + audit.name() + ".";
                 return unfinished(session, audit, json, message, wait);
+            }
+            if (!hasCompleted(audit, pass)) {
+                session.output()
+                        .note("The pass continues. Follow it with: " + session.command("audit show", audit.name()));
             }
             if (audit.repairRefusal().isPresent()) {
                 throw new CommandFailure(
@@ -195,7 +207,7 @@ final class AuditCommands implements Action {
                     session,
                     "check " + reviewed.name() + " again, write the missing and different entries of its store, and"
                             + " delete the excess ones (now " + AuditReport.counts(reviewed)
-                            + "). It repairs nothing if it finds more than " + entries(cap));
+                            + "). It repairs nothing more once it finds more than " + entries(cap));
             if (max != null) {
                 return;
             }
@@ -208,6 +220,27 @@ final class AuditCommands implements Action {
                         "nothing was changed: " + now.name() + " now has " + AuditReport.counts(now),
                         review(session, now));
             }
+        }
+    }
+
+    /** Detects that the known findings are repaired, or their repair is refused, before the pass ends. */
+    private static final class EarlyResult implements Predicate<Summary> {
+        private final Summary before;
+
+        /** A node clears the refusal of an earlier repair when it starts this one. */
+        private boolean hasOldRefusal;
+
+        EarlyResult(Summary before) {
+            this.before = before;
+            this.hasOldRefusal = before.repairRefusal().isPresent();
+        }
+
+        @Override
+        public boolean test(Summary now) {
+            hasOldRefusal &= now.repairRefusal().isPresent();
+            boolean isRefused = now.repairRefusal().isPresent() && !hasOldRefusal;
+            boolean isRepaired = now.findings() == 0 && now.repaired() > before.repaired();
+            return before.findings() > 0 && (isRefused || isRepaired);
         }
     }
 
@@ -246,19 +279,22 @@ final class AuditCommands implements Action {
                         "Audits: " + all.stream().map(Summary::name).toList()));
     }
 
-    /** Returns the audit's state once the pass is complete, the wait has ended, or no node runs the audit. */
-    private static Summary await(Session session, String name, long pass, WaitOptions wait) {
+    /** Returns the audit's state once the pass is complete or has a result, the wait has ended, or no node runs the audit. */
+    private static Summary await(
+            Session session, Summary before, long pass, WaitOptions wait, Predicate<Summary> hasResult) {
         long start = System.nanoTime();
         String previous = "";
         while (true) {
-            Summary audit = read(session, name);
+            Summary audit = read(session, before.name());
             if (wait.skip
+                    || hasResult.test(audit)
                     || hasCompleted(audit, pass)
                     || audit.state() == Audits.State.STOPPED
                     || System.nanoTime() - start >= wait.timeout.toNanos()) {
                 return audit;
             }
-            String note = AuditReport.obstacle(audit).orElse("Waiting for the pass. Ctrl-C stops only this command.");
+            String note = AuditReport.obstacle(audit)
+                    .orElse(progress(before, audit) + "Waiting for the pass. Ctrl-C stops only this command.");
             if (!note.equals(previous)) {
                 session.output().note(note);
                 previous = note;
@@ -267,6 +303,15 @@ final class AuditCommands implements Action {
                 return audit;
             }
         }
+    }
+
+    private static String progress(Summary before, Summary now) {
+        if (before.findings() > 0 && now.findings() == 0) {
+            return "The known findings are resolved. ";
+        }
+        return now.repaired() > before.repaired()
+                ? "Repaired " + entries(now.repaired() - before.repaired()) + " so far. "
+                : "";
     }
 
     private static boolean hasCompleted(Summary audit, long pass) {

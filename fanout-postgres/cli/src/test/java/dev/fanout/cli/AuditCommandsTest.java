@@ -146,6 +146,24 @@ class AuditCommandsTest {
     }
 
     @Test
+    void reports_a_refusal_and_a_repair_before_the_pass_ends() {
+        maps.stored.remove("1");
+        run("audit run index --timeout 60s").exits(2);
+        maps.endless = true;
+        maps.stored.remove("2");
+
+        assertThat(run("audit repair index --max 1 --yes --timeout 60s")
+                        .exits(4)
+                        .err())
+                .contains("the cap is 1");
+        Run repair = run("audit repair index --max 2 --yes --timeout 60s").exits(0);
+
+        assertThat(repair.out()).contains("Repaired 2 entries");
+        assertThat(repair.err()).contains("The pass continues");
+        assertThat(maps.stored).isEqualTo(maps.expected);
+    }
+
+    @Test
     void a_reader_sees_why_an_audit_fails_and_only_a_writer_can_change_it() {
         maps.down = true;
         assertThat(run("audit run index --no-wait --json")

@@ -18,6 +18,9 @@ final class AuditedMaps implements AuditedStore {
     volatile boolean down;
     volatile boolean readOnly;
 
+    /** Whether the source returns empty pages without end, so that no pass completes. */
+    volatile boolean endless;
+
     AuditedMaps() {
         for (int id = 1; id <= 5; id++) {
             expected.put(Integer.toString(id), "{\"n\":1}");
@@ -30,8 +33,11 @@ final class AuditedMaps implements AuditedStore {
         AuditSource source = new AuditSource() {
             @Override
             public Audit.Page<Row> rows(String position, int limit) {
+                if (position != null) {
+                    return new Audit.Page<>(List.of(), Long.toString(Long.parseLong(position) + 1));
+                }
                 return new Audit.Page<>(
-                        read(expected.keySet().stream().map(AuditedMaps::entity).toList()), null);
+                        read(expected.keySet().stream().map(AuditedMaps::entity).toList()), endless ? "0" : null);
             }
 
             @Override

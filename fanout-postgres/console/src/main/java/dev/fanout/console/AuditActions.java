@@ -65,7 +65,7 @@ final class AuditActions {
         String warning = "A node checks the store again, writes the missing and different entries (now "
                 + Formats.number(audit.missing()) + " and " + Formats.number(audit.different())
                 + "), and deletes the excess ones (now " + Formats.number(audit.excess())
-                + "). It repairs nothing if it finds more than " + entries(audit.findings())
+                + "). It repairs nothing more once it finds more than " + entries(audit.findings())
                 + ". If the expected values are wrong, correct them instead.";
         Model model = new Model()
                 .with("warning", warning)

@@ -15,7 +15,8 @@ enum Result {
     DELETIONS_CONFIRMED("Confirmed the deletions. A node that declares the documents executes them."),
     REFRESH_CANCELLED("Cancelled the refresh."),
     AUDIT_REQUESTED("Requested a pass. A node that declares the audit runs it."),
-    REPAIR_REQUESTED("Requested the repair. A node that declares the audit runs a pass, and then repairs."),
+    REPAIR_REQUESTED(
+            "Requested the repair. A node that declares the audit repairs the known findings first, and completes a pass."),
     UNCHANGED("Nothing was changed: the action no longer applies.");
 
     private final String text;

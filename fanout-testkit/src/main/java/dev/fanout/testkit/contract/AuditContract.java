@@ -101,13 +101,20 @@ abstract class AuditContract<T> extends AttachmentFixture<T> {
     }
 
     @Test
-    void a_request_keeps_the_cap_of_an_unfulfilled_one() {
+    void a_request_keeps_the_unused_cap_of_an_unfulfilled_one() {
         assertThat(audits.request(NAME, 0)).isZero();
         audits.create(NAME, false, MAX_AGE);
 
         assertThat(audits.request(NAME, 50)).isOne();
         assertThat(audits.request(NAME, 0)).isEqualTo(2);
         assertThat(audits.control(NAME).orElseThrow().requestedCap()).isEqualTo(50);
+
+        assertThat(audits.request(NAME, 0)).isEqualTo(CHECKPOINT.progress().pass());
+        audits.save(take("audit/" + NAME), NAME, CHECKPOINT, List.of(), List.of());
+        audits.request(NAME, 0);
+        audits.request(NAME, 0);
+        assertThat(audits.control(NAME).orElseThrow().requestedCap())
+                .isEqualTo(50 - CHECKPOINT.progress().repaired());
     }
 
     private static Confirmed missing(String key) {

@@ -191,7 +191,11 @@ final class MemoryAuditRecords implements AuditRecords {
                 .map(row -> {
                     Pass last = row.checkpoint().lastPass();
                     int open = row.requestedPass() > (last == null ? 0 : last.number()) ? row.requestedCap() : 0;
-                    long pass = Math.max(row.checkpoint().progress().pass(), row.requestedPass()) + 1;
+                    Progress progress = row.checkpoint().progress();
+                    if (row.requestedPass() <= progress.pass()) {
+                        open = (int) Math.max(0, open - progress.repaired());
+                    }
+                    long pass = Math.max(progress.pass(), row.requestedPass()) + 1;
                     database.audits.put(
                             audit,
                             new AuditTable.AuditRow(

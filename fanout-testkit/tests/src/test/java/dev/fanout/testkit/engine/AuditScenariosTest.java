@@ -386,6 +386,53 @@ class AuditScenariosTest extends VirtualScene {
         assertThat(table.lookups).isLessThan(200);
     }
 
+    /** Returns in the first pass, which takes over a minute and has found the six missing entries. */
+    private Fanout<MemoryTransaction> longPassWithSixFindings() {
+        fillBothSides(50_000);
+        table.rows.keySet().stream().skip(5_000).limit(6).forEach(store.values::remove);
+        Fanout<MemoryTransaction> fanout = shadow(Audit.defaults());
+        time.passUntil(() -> summary(fanout).findings() == 6, MINUTE);
+        return fanout;
+    }
+
+    @Test
+    void a_requested_repair_corrects_the_known_findings_early_and_uses_its_cap_once() {
+        Fanout<MemoryTransaction> fanout = longPassWithSixFindings();
+        fanout.audits().repair(NAME, 6);
+        time.pass(Duration.ofSeconds(12));
+
+        assertThat(problems(fanout)).isEmpty();
+        assertThat(store.values.size()).isEqualTo(50_000);
+        assertThat(summary(fanout).lastPass()).isEmpty();
+
+        store.values.remove("a9");
+        assertThat(pass(fanout)).extracting(Summary::repaired, Summary::missing).containsExactly(6L, 1L);
+    }
+
+    @Test
+    void a_source_that_has_become_wrong_prevents_the_early_repair() {
+        Fanout<MemoryTransaction> fanout = longPassWithSixFindings();
+        table.rows.replaceAll((id, value) -> "2");
+        fanout.audits().repair(NAME, 6);
+        time.pass(Duration.ofSeconds(30));
+
+        assertThat(summary(fanout).repairRefusal().orElseThrow()).contains("cap is 6");
+        assertThat(store.values.containsValue("2")).isFalse();
+    }
+
+    @Test
+    void thousands_of_findings_end_soon_after_a_manual_correction() {
+        fillBothSides(10_000);
+        store.values.clear();
+        Fanout<MemoryTransaction> fanout = shadow(Audit.defaults());
+        assertThat(await(fanout, 1).missing()).isEqualTo(10_000);
+
+        store.values.putAll(table.rows);
+        time.pass(Duration.ofSeconds(30));
+
+        assertThat(problems(fanout)).isEmpty();
+    }
+
     @Test
     void repeated_keys_hide_no_excess_entry() {
         fillBothSides(100);
