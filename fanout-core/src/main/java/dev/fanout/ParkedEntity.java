@@ -9,7 +9,7 @@ import java.util.UUID;
  *
  * @param entity the entity
  * @param version the version of the failed event
- * @param event the id of the failed event
+ * @param event the id of the failed event; the nil UUID if the history no longer has it
  * @param cause the failure: a summary line with the root cause, then the cause chain and application frames
  * @param attempts the number of attempts
  * @param parkedAt when the entity was parked, by the database's clock

@@ -13,6 +13,8 @@ import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.IncompleteRebuilds;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 
 /** Removes old history on the caller's thread, batch by batch, if no child needs it. */
@@ -43,11 +45,10 @@ public final class HistoryPruning {
             throw new HistoryNeededException(needing);
         }
         long removed = 0;
-        Pruned batch = history.prune(before, 0, BATCH_SIZE);
+        Pruned batch = prune(before, 0, needing);
         while (batch.events() > 0) {
-            reportRunningRebuilds(needing);
             removed += batch.events();
-            batch = history.prune(before, batch.last(), BATCH_SIZE);
+            batch = prune(before, batch.last(), needing);
         }
         if (needing.isEmpty() || removed == 0) {
             LOG.info("pruned history before={} events={}", before, removed);
@@ -61,14 +62,23 @@ public final class HistoryPruning {
         return removed;
     }
 
-    /** A rebuild checks for pruned history only when it starts. */
-    private void reportRunningRebuilds(Set<String> needing) {
-        for (Rebuilding rebuild : store.leases().survey().layout().rebuilds()) {
-            if (needing.contains(rebuild.child())
-                    && rebuild.form() != Rebuild.Form.DRILL
-                    && rebuild.state() == Rebuild.State.FILLING) {
-                IncompleteRebuilds.report(store, rebuild, "its history was pruned by force during the rebuild");
-            }
+    /** Prunes one batch, and reports the backfills that overlap it: a rebuild checks the history only when it starts. */
+    private Pruned prune(Instant before, long after, Set<String> needing) {
+        Set<Rebuilding> overlapping = new LinkedHashSet<>(backfills(needing));
+        Pruned batch = store.history().prune(before, after, BATCH_SIZE);
+        if (batch.events() > 0) {
+            overlapping.addAll(backfills(needing));
+            overlapping.forEach(rebuild ->
+                    IncompleteRebuilds.report(store, rebuild, "its history was pruned by force during the rebuild"));
         }
+        return batch;
+    }
+
+    private List<Rebuilding> backfills(Set<String> children) {
+        return store.leases().survey().layout().rebuilds().stream()
+                .filter(rebuild -> children.contains(rebuild.child())
+                        && rebuild.form() != Rebuild.Form.DRILL
+                        && rebuild.state() == Rebuild.State.FILLING)
+                .toList();
     }
 }

@@ -28,6 +28,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.IntPredicate;
 import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
@@ -422,11 +423,13 @@ final class ParkedTable {
 
     private Optional<ParkedEntity> listed(ParkedRow row, EntityTable stored) {
         Blocked cause = row.cause();
-        return stored.event(cause.entityNo(), cause.version())
-                .map(event -> new ParkedEntity(
-                        event.entity(),
+        return stored.name(cause.entityNo())
+                .map(entity -> new ParkedEntity(
+                        entity,
                         cause.version(),
-                        event.facts().id(),
+                        stored.event(entity, cause.version())
+                                .map(event -> event.facts().id())
+                                .orElse(new UUID(0, 0)),
                         cause.cause(),
                         row.attempts(),
                         row.parkedAt(),

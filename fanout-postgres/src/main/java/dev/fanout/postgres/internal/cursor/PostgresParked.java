@@ -24,6 +24,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -386,7 +387,7 @@ public final class PostgresParked implements Parked, ParkedSelections, Scheduled
         return new ParkedEntity(
                 new EntityRef(row.getString(1), row.getString(2), row.getString(3)),
                 row.getLong(4),
-                row.getObject(5, UUID.class),
+                Objects.requireNonNullElse(row.getObject(5, UUID.class), new UUID(0, 0)),
                 row.getString(6),
                 row.getInt(7),
                 EventRowMapper.instant(row.getLong(8)),

@@ -6,5 +6,5 @@ select t.tenant, t.type, t.id, b.version, e.id, b.cause, b.attempts,
        (select count(*) from ${schema}.parked_event p where p.attachment = b.attachment and p.entity_no = b.entity_no)
   from ${schema}.entity t
  cross join lateral (select * from ${schema}.parked_entity o where o.attachment = ? and o.entity_no = t.no limit 1) b
- cross join lateral (select v.id from ${schema}.event v where v.entity_no = b.entity_no and v.version = b.version limit 1) e
+  left join lateral (select v.id from ${schema}.event v where v.entity_no = b.entity_no and v.version = b.version limit 1) e on true
  where t.tenant = ? and t.type = ? and t.id = ?

@@ -1,4 +1,5 @@
 -- Lists a child's parked entities, oldest first, each with its number of parked events.
+-- The event's id is null if pruning removed the event while it was being parked.
 -- Parameters: 1 attachment · 2 limit
 -- Reads: parked_entity (those of the child), entity and event by their keys; parked_event, a range of the primary key per entity listed
 -- Locks: nothing · For operators, not for frequent calls.
@@ -9,5 +10,5 @@ select t.tenant, t.type, t.id, b.version, e.id, b.cause, b.attempts,
          where o.attachment = ?
          order by o.parked_at, o.entity_no limit ?) b
  cross join lateral (select k.tenant, k.type, k.id from ${schema}.entity k where k.no = b.entity_no limit 1) t
- cross join lateral (select v.id from ${schema}.event v where v.entity_no = b.entity_no and v.version = b.version limit 1) e
+  left join lateral (select v.id from ${schema}.event v where v.entity_no = b.entity_no and v.version = b.version limit 1) e on true
  order by b.parked_at, b.entity_no

@@ -10,5 +10,5 @@ select t.tenant, t.type, t.id, b.version, e.id, b.cause, b.attempts,
            and (o.parked_at, o.entity_no) > (?::timestamptz, ?)
          order by o.parked_at, o.entity_no limit ?) b
  cross join lateral (select k.tenant, k.type, k.id from ${schema}.entity k where k.no = b.entity_no limit 1) t
- cross join lateral (select v.id from ${schema}.event v where v.entity_no = b.entity_no and v.version = b.version limit 1) e
+  left join lateral (select v.id from ${schema}.event v where v.entity_no = b.entity_no and v.version = b.version limit 1) e on true
  order by b.parked_at, b.entity_no

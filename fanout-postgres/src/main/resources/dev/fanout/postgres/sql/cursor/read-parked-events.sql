@@ -1,6 +1,7 @@
 -- Reads parked events of an entity in version order, in one snapshot.
 -- Parameters: 1 attachment · 2 entity · 3 limit · 4 payload byte limit
 -- Returns the columns of read-log.sql, and whether the event was a replay. The first event is always returned; the first that would exceed the byte limit ends the page.
+-- Pruned events MUST NOT count toward the limit: an empty page means that no event is left.
 -- Reads: parked_event by a range of the primary key; event by (entity_no, version) and entity by primary key, once per event · Locks: nothing
 select e.position, (date_part('epoch', e.committed_at) * 1000000)::bigint as committed_at, e.tenant_seq, e.replayed,
        ${include:event-columns true}
@@ -10,6 +11,7 @@ select e.position, (date_part('epoch', e.committed_at) * 1000000)::bigint as com
           from (select p.entity_no as parked_entity, p.version as parked_version, p.position, p.committed_at, p.tenant_seq, p.replayed
                   from ${schema}.parked_event p
                  where p.attachment = ? and p.entity_no = ?
+                   and exists (select from ${schema}.event v where v.entity_no = p.entity_no and v.version = p.version offset 0)
                  order by p.version limit ?) l
          cross join lateral (select v.*, t.tenant, t.type as entity_type, t.id as entity_id
                                from ${schema}.event v

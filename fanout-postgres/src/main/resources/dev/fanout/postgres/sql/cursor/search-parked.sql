@@ -14,5 +14,5 @@ select b.tenant, b.type, b.id, b.version, e.id, b.cause, b.attempts,
          where s.tenant in ('', t.tenant) and pg_catalog.strpos(pg_catalog.lower(t.id collate "default"), s.id) > 0
            and (s.cause = '' or pg_catalog.strpos(pg_catalog.lower(o.cause), s.cause) > 0)
          order by o.parked_at, o.entity_no limit ?) b
- cross join lateral (select v.id from ${schema}.event v where v.entity_no = b.entity_no and v.version = b.version limit 1) e
+  left join lateral (select v.id from ${schema}.event v where v.entity_no = b.entity_no and v.version = b.version limit 1) e on true
  order by b.parked_at, b.entity_no
