@@ -9,6 +9,7 @@ import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -58,10 +59,6 @@ class RefreshConditionTest {
 
     @Test
     void a_wrong_condition_fails_for_its_caller() throws SQLException {
-        assertThatThrownBy(() -> asOperator(refresh("nextval('invoice') > 0")))
-                .hasMessageContaining("permission denied");
-        assertThatThrownBy(() -> asOperator(refresh("exists (table salary)")))
-                .hasMessageContaining("permission denied");
         assertThatThrownBy(() -> asOperator(refresh("true)); select ((1"))).hasMessageContaining("multi-query");
         assertThatThrownBy(() -> asOperator(refresh("nr = 1"))).hasMessageContaining("does not exist");
         assertThatThrownBy(() -> node.documents.refreshWhere("nextval('invoice') > 0"))
@@ -70,6 +67,26 @@ class RefreshConditionTest {
         asOperator(refresh("id = 1"));
         node.documents.refreshWhere("id = 2 and document ? 'new'");
         assertThat(refreshed()).containsExactly("1", "2");
+    }
+
+    @Test
+    void a_caller_that_lacks_a_privilege_is_warned_and_refreshes_everything() throws SQLException {
+        // A node of an earlier release would run a stored condition with its own privileges.
+        database.execute("alter table fanout.document_job add constraint unconditional check (condition is null)");
+        try {
+            assertRefreshesEverything("nextval('invoice') < 0", "permission denied for sequence invoice");
+            assertRefreshesEverything("exists (table salary)", "permission denied for table salary");
+            database.execute("revoke select on item from " + operator);
+            assertRefreshesEverything("id = 1", "permission denied for table item");
+            database.execute("grant select on item to " + operator + "; alter table item enable row level security");
+            assertRefreshesEverything("id = 1", "row-level security");
+            database.execute("revoke usage on schema public from public, " + operator);
+            assertRefreshesEverything("id = 1", "does not exist");
+        } finally {
+            node.close();
+            database.execute(
+                    "grant usage on schema public to public; alter table fanout.document_job drop constraint unconditional");
+        }
     }
 
     @Test
@@ -93,8 +110,7 @@ class RefreshConditionTest {
         assertThat(refreshed()).containsExactly("3");
 
         asOperator("update fanout.document_definition set id_query = 'select amount::text from salary where true'");
-        assertThatThrownBy(() -> database.text(refresh("true")))
-                .hasStackTraceContaining("permission denied for table salary");
+        assertThat(warning("none", "true")).hasMessageContaining("permission denied for table salary");
 
         asOperator("update fanout.document_definition set id_query_author = session_user");
         assertThat(database.number("select count(id_query) from fanout.document_definition"))
@@ -116,6 +132,23 @@ class RefreshConditionTest {
             assertThat(Sql.texts(connection, evaluate)).containsOnlyNulls();
         } finally {
             database.execute("drop owned by " + other + "; drop role " + other);
+        }
+    }
+
+    private void assertRefreshesEverything(String condition, String cause) throws SQLException {
+        node.applied();
+        database.execute(
+                "set session_replication_role = replica; update item set name = name || '+'; reset session_replication_role");
+        assertThat(warning(operator, condition)).hasMessageContainingAll(cause, "all documents");
+        node.applied();
+        assertThat(Node.stored(database)).isEqualTo(Node.rows(database, "select id, to_jsonb(name) from item"));
+    }
+
+    private Throwable warning(String role, String condition) throws SQLException {
+        try (Connection connection = database.connect();
+                Statement statement = connection.createStatement()) {
+            statement.execute("set role " + role + "; " + refresh(condition));
+            return statement.getWarnings();
         }
     }
 

@@ -76,7 +76,7 @@ $$;
 -- its author has the caller's privileges, or could replace this function anyway. Otherwise it runs as the weaker of the two roles, in
 -- a temporary SECURITY DEFINER function. SET ROLE would not do, because the query could undo it.
 create function ${schema}.document_evaluate_condition(p_definition text, p_condition text) returns text[]
-language plpgsql volatile set search_path = pg_catalog, pg_temp as $$
+language plpgsql volatile set search_path = pg_catalog, pg_temp set row_security = on as $$
 declare
     v_query  text;
     v_path   text;
@@ -89,6 +89,8 @@ begin
     if v_query is null or v_author is null then
         return null;
     end if;
+    -- A policy could hide rows from the caller that the node sees. With row_security off, the query fails instead.
+    perform set_config('row_security', (v_author = to_regrole(quote_ident(current_user)))::text, true);
     if pg_has_role(v_author, session_user, 'usage')
        or pg_has_role(v_author, (select c.relowner from pg_class c where c.oid = '${schema}.document_job'::regclass), 'usage') then
         return ${schema}.document_matching_ids(v_query, v_path, p_condition);
@@ -115,12 +117,14 @@ $$;
 
 -- Requests a refresh of all documents, of those with the given ids, or of those whose row meets an SQL condition. A condition that
 -- cannot be evaluated here is stored. A node runs it only if the caller has the node's privileges, and otherwise refreshes everything.
+-- A caller that lacks a privilege for the query or the condition gets a warning and a refresh of all documents.
 create or replace function ${schema}.refresh_documents(definition text, ids text[] default null, condition text default null,
                                                        force boolean default false) returns void
 language plpgsql volatile as $$
 #variable_conflict use_variable
 declare
-    v_ids text[] := pg_catalog.array_remove(ids, null);
+    v_ids    text[] := pg_catalog.array_remove(ids, null);
+    v_denial text;
 begin
     if not exists (select from ${schema}.document_definition d where d.name = definition) then
         raise exception using errcode = 'undefined_object',
@@ -133,7 +137,29 @@ begin
             hint = 'Omit one of the two arguments.';
     end if;
     if condition is not null then
-        v_ids := ${schema}.document_evaluate_condition(definition, condition);
+        begin
+            v_ids := ${schema}.document_evaluate_condition(definition, condition);
+        exception
+            when insufficient_privilege then
+                v_denial := sqlerrm;
+            when undefined_table or undefined_function or undefined_object then
+                -- The search path skips a schema without USAGE. The condition is wrong only if the query works without it.
+                begin
+                    perform ${schema}.document_evaluate_condition(definition, 'false');
+                exception when syntax_error_or_access_rule_violation then
+                    v_denial := sqlerrm;
+                end;
+                if v_denial is null then
+                    raise;
+                end if;
+        end;
+    end if;
+    if v_denial is not null then
+        raise warning using
+            message = pg_catalog.format('role %I cannot evaluate the condition, so all documents are refreshed: %s', current_user, v_denial),
+            hint = 'Pass ids instead, or use a role that can read all rows of the query and the condition.';
+        -- A node of an earlier release would run a stored condition with its own privileges.
+        condition := null;
     end if;
     insert into ${schema}.document_job (definition, reason, keys, condition, force, confirmed)
     values (definition, 'request', v_ids, case when v_ids is null then condition end, force is true, ids is not null);
