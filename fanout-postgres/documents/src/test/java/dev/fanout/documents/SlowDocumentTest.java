@@ -41,6 +41,12 @@ class SlowDocumentTest {
     @Test
     @Tag("long")
     void a_document_over_the_statement_timeout_fails_alone_and_recovers() {
+        // A retry that starts before the correction would record its failure after it.
+        database.execute("""
+                create function postpone() returns trigger language plpgsql
+                    as $$ begin new.retry_at := now() + interval '1 hour'; return new; end $$;
+                create trigger postpone before insert or update on fanout.document_failure
+                    for each row execute function postpone()""");
         try (HikariDataSource pool = pool("set statement_timeout = '3s'");
                 Node node = new Node(pool, items(SLEEPING)).settled()) {
             database.execute("update item set name = 'new', n = case id when 3 then 600 else 0 end");
@@ -54,6 +60,8 @@ class SlowDocumentTest {
             database.execute("update item set n = 0");
             node.applied();
             assertThat(Node.stored(database)).containsEntry("3", "\"new\"");
+        } finally {
+            database.execute("drop function postpone cascade");
         }
     }
 
@@ -67,6 +75,26 @@ class SlowDocumentTest {
             assertThat(node.documents.failures(10)).containsOnlyKeys("3");
             assertThat(Node.stored(database)).hasSize(7);
         }
+    }
+
+    @Test
+    void a_document_may_take_the_whole_handler_timeout() throws Exception {
+        // Behaves like pg_sleep under a statement timeout, without the wait.
+        database.execute("""
+                create function take(seconds numeric) returns text language plpgsql as $$
+                begin
+                    if current_setting('statement_timeout')::interval between '1 ms' and seconds * interval '1 s' then
+                        raise query_canceled;
+                    end if;
+                    return '';
+                end $$;
+                update item set n = case id when 3 then 59.9 when 5 then 60.1 else 0 end""");
+        Documents items = items("take(n) || name");
+        try (Node node = new Node(database.pool(6), items).settled()) {
+            assertThat(node.documents.failures(10)).containsOnlyKeys("5");
+            assertThat(Node.stored(database)).hasSize(7);
+        }
+        assertThat(failing(items.auditSource(database.dataSource()))).containsExactly("5");
     }
 
     @Test

@@ -65,7 +65,11 @@ public final class DocumentReader {
             left = splitter.run(left, collector);
             Optional<String> suspect = history.takeProbeRequest();
             if (suspect.isPresent()) {
-                probe(suspect.get());
+                splitter.probe(suspect.get(), collector);
+                // Loading the document again could exceed the caller's timeout.
+                left = left.stream()
+                        .filter(id -> !collector.documents.containsKey(id))
+                        .toList();
             }
         }
         return collector.documents;

@@ -79,17 +79,22 @@ public final class LoadHistory {
         return shapes;
     }
 
-    /** Returns the nanoseconds that a load may take at most. The rest of the handler timeout is for recording the result. */
+    /** Returns the nanoseconds that a load may take at most. */
     long fullLimit() {
-        return TimeUnit.NANOSECONDS.convert(handlerTimeout.get()) / 4 * 3;
+        return TimeUnit.NANOSECONDS.convert(handlerTimeout.get());
+    }
+
+    /** Returns the nanoseconds after which the engine's interrupt is near. Its timer starts before the load does. */
+    long nearTimeout() {
+        return fullLimit() / 4 * 3;
     }
 
     long usualLimit() {
-        return Math.min(USUAL_LIMIT, fullLimit() / 6);
+        return Math.min(USUAL_LIMIT, fullLimit() / 8);
     }
 
     synchronized long limit() {
-        return Math.min(fullLimit(), Math.max(usualLimit(), 4 * recentNanos));
+        return Math.min(nearTimeout(), Math.max(usualLimit(), 4 * recentNanos));
     }
 
     synchronized int batchSize() {

@@ -58,7 +58,7 @@ final class PageSplitter {
             } else if (probe.failure() != null) {
                 work.failed(id, probe.failure());
             } else {
-                Exception timeout = attempt(List.of(id), history.limit(), work);
+                Exception timeout = attempt(List.of(id), history.fullLimit(), work);
                 if (timeout != null) {
                     work.failed(id, Failures.describeTimeout(timeout));
                 }
@@ -70,7 +70,7 @@ final class PageSplitter {
         for (boolean first = true; done < ordinary.size(); first = false) {
             long elapsed = System.nanoTime() - start;
             boolean late = elapsed > 2 * history.usualLimit();
-            if (!first && late && (done > 0 || elapsed > history.fullLimit() - history.limit())) {
+            if (!first && late && (done > 0 || elapsed > history.nearTimeout() - history.limit())) {
                 break;
             }
             int size = Math.min(ordinary.size() - done, Math.min(definition.pageSize, history.batchSize()));
@@ -152,10 +152,11 @@ final class PageSplitter {
                 && (definition.loader != null || !Failures.mayDependOnValue(failure));
     }
 
-    /** The server cannot cancel a Java loader. The engine interrupts it after the handler timeout. */
+    /** The engine's interrupt ends a Java loader, which the server cannot cancel, and a query on a virtual thread. */
     private boolean timedOut(Exception failure, long start) {
-        return Failures.isTimeout(failure)
-                || (definition.loader != null && System.nanoTime() - start > history.fullLimit());
+        boolean mayBeInterrupt =
+                definition.loader != null || Thread.currentThread().isInterrupted();
+        return Failures.isTimeout(failure) || (mayBeInterrupt && System.nanoTime() - start > history.nearTimeout());
     }
 
     private void begin(long nanos) throws SQLException {
