@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Applied;
 import dev.fanout.Children;
+import dev.fanout.Settings;
 import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -57,7 +58,10 @@ class DeployTest {
 
     @Test
     void both_versions_wait_for_changes_and_migrations_but_not_for_the_end_of_a_deploy() {
-        try (Node old = new Node(database.pool(4), items(QUERY, LOOKUP)).settled()) {
+        Settings settings =
+                Settings.defaults().heartbeatInterval(Duration.ofMillis(200)).leaseLength(Node.PATIENCE);
+        try (Node old =
+                new Node(database.pool(4), items(QUERY, LOOKUP), builder -> builder.settings(settings)).settled()) {
             // Keeps the deploy unfinished, whichever node runs which child.
             database.execute("""
                     create function postpone() returns trigger language plpgsql
@@ -65,7 +69,7 @@ class DeployTest {
                     create trigger postpone before update of changed_at on fanout.document_definition
                         for each row execute function postpone();
                     """);
-            try (Node next = new Node(database.pool(4), items(WIDER, LOOKUP))) {
+            try (Node next = new Node(database.pool(4), items(WIDER, LOOKUP), builder -> builder.settings(settings))) {
                 Node.eventually(() -> assertThat(
                                 database.number("select count(*) from fanout.document_definition, jsonb_each(nodes)"))
                         .isEqualTo(2));
@@ -90,11 +94,12 @@ class DeployTest {
     @Test
     void a_killed_node_of_another_version_does_not_end_the_wait_for_the_refresh() {
         try (Node node = new Node(database.pool(4), items(QUERY, LOOKUP)).settled()) {
-            // What a killed node of the previous version leaves behind once its leases have been taken over.
+            // What a killed node of the previous version leaves behind until its leases expire.
             database.execute("""
                     create temporary table killed as select * from fanout.node;
-                    update killed set id = id + 100, name = 'killed', children = '{item.resolver}';
+                    update killed set id = id + 100, name = 'killed', children = '{item.resolver}', lease_length = '1 hour';
                     insert into fanout.node overriding system value select * from killed;
+                    insert into fanout.lease (resource, node) select 'child/other/0', id from killed;
                     update fanout.document_definition
                        set nodes = nodes || (select jsonb_build_object(id, 'previous') from killed), changed_at = 'infinity';
                     insert into fanout.document_job (definition, reason) values ('item', 'definition');
@@ -133,7 +138,7 @@ class DeployTest {
         try (Node node = new Node(database.pool(4), definition).settled()) {
             database.execute("""
                     create temporary table peer as select * from fanout.node;
-                    update peer set id = 100, name = 'peer', children = '{item.resolver}';
+                    update peer set id = 100, name = 'peer', children = '{item.resolver}', lease_length = '1 hour';
                     create or replace view listing as select id, to_jsonb(name) as document from item;
                     insert into fanout.node overriding system value select * from peer;
                     """);

@@ -1,13 +1,17 @@
 -- Returns the database's time, and when the oldest refresh that can proceed and the oldest that needs an operator were requested, all
 -- in microseconds. Leaves out the retries of failing documents, and a refresh that waits for the end of a deploy while several
 -- versions of the definition are alive. A node of an earlier release records no declaration, and counts as another version.
--- A killed node stays registered for a while, so only a node that still owns a child's partition counts as alive.
--- Parameters: 1 definition · 2 whether the backfill counts · 3 seconds for which that refresh waits · 4 the caller's declaration
+-- A killed node keeps its row and its leases for a while, so a node counts only if it owns a child's partition and has sent a
+-- heartbeat during the caller's wait. The last column has the first heartbeat count that the caller has seen of each node.
+-- Parameters: 1 the last column of the previous call, or {} · 2 definition · 3 whether the backfill counts
+--             4 seconds for which that refresh waits · 5 the caller's declaration
+with seen (heartbeats) as (select ?::jsonb)
 select (extract(epoch from clock_timestamp()) * 1000000)::bigint,
        coalesce((extract(epoch from min(requested_at) filter (where state <> 'held' and error is null)) * 1000000)::bigint,
                 9223372036854775807),
        coalesce((extract(epoch from min(requested_at) filter (where state = 'held' or error is not null)) * 1000000)::bigint,
-                9223372036854775807)
+                9223372036854775807),
+       ((select coalesce(jsonb_object_agg(n.id, n.heartbeat), '{}') from ${schema}.node n) || (select heartbeats from seen))::text
   from ${schema}.document_refreshes r
  where definition = ? and reason <> 'retry' and (reason <> 'backfill' or ?)
    and not (reason = 'definition' and state = 'waiting' and error is null
@@ -16,4 +20,5 @@ select (extract(epoch from clock_timestamp()) * 1000000)::bigint,
                          where d.name = r.definition and r.refresh > d.migration_job
                            and d.changed_at > clock_timestamp() - make_interval(secs => ?)
                            and exists (select from ${schema}.lease l where l.node = n.id and l.resource ^@ 'child/')
+                           and n.heartbeat > (select (heartbeats ->> n.id::text)::bigint from seen)
                            and (n.schema_version < 31 or d.nodes ->> n.id::text <> ?)))

@@ -51,8 +51,8 @@ public final class ChangeWaiter {
     /** The tenant is empty unless the document exists. */
     private record Known(boolean failing, Optional<String> tenant) {}
 
-    /** The database's time, and the request times of the oldest refresh that proceeds and the oldest that cannot. */
-    private record Unfinished(long now, long proceeding, long blocked) {}
+    /** The database's time, the request times of the oldest proceeding and blocked refreshes, and the nodes' heartbeats. */
+    private record Unfinished(long now, long proceeding, long blocked, String heartbeats) {}
 
     private final OpenDefinition context;
     private final Fanout<Connection> fanout;
@@ -207,11 +207,12 @@ public final class ChangeWaiter {
 
     /** Waits for the refreshes that exist now. Returns {@code PARKED} if one of them is held or fails. */
     private Applied awaitRefreshes(boolean backfill) {
-        Unfinished first = unfinished(backfill);
+        Unfinished first = unfinished(backfill, "{}");
         AtomicReference<Unfinished> last = new AtomicReference<>(first);
         if (first.proceeding() <= first.now()
                 && !poll(() -> {
-                    Unfinished next = unfinished(backfill);
+                    Unfinished next = unfinished(
+                            backfill, Objects.requireNonNull(last.get()).heartbeats());
                     last.set(next);
                     return next.proceeding() > first.now();
                 })) {
@@ -220,11 +221,12 @@ public final class ChangeWaiter {
         return Objects.requireNonNull(last.get()).blocked() <= first.now() ? Applied.PARKED : Applied.APPLIED;
     }
 
-    private Unfinished unfinished(boolean backfill) {
+    private Unfinished unfinished(boolean backfill, String heartbeats) {
         return context.call(tx -> Sql.query(
                         tx,
                         context.sql().get("read-unfinished"),
-                        row -> new Unfinished(row.getLong(1), row.getLong(2), row.getLong(3)),
+                        row -> new Unfinished(row.getLong(1), row.getLong(2), row.getLong(3), row.getString(4)),
+                        heartbeats,
                         context.name(),
                         backfill,
                         RefreshQueue.SETTLED.toSeconds(),
