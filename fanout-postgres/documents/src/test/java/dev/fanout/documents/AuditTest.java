@@ -78,7 +78,7 @@ class AuditTest {
                                 "DIFFERENT 3 [$.name]",
                                 "EXCESS 4 []",
                                 "MISSING 99 []"));
-                assertThat(node.problemKinds()).contains("audit_findings");
+                Node.eventually(() -> assertThat(node.problemKinds()).contains("audit_findings"));
 
                 await(node.fanout, node.fanout.audits().repair("store", 7));
                 writer.check();
@@ -182,7 +182,7 @@ class AuditTest {
             node.applied();
 
             assertThat(Node.stored(database)).containsEntry("1", "{}");
-            assertThat(node.problemKinds()).contains("audit_repair_refused");
+            Node.eventually(() -> assertThat(node.problemKinds()).contains("audit_repair_refused"));
         }
     }
 

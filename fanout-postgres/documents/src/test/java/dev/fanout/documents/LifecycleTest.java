@@ -89,6 +89,8 @@ class LifecycleTest {
             database.execute(ChangeTableTest.MOVE_TO_STREAM);
             Node.eventually(() -> assertThat(node.documents.state().changes()).isEqualTo(2));
             assertThat(node.documents.state().late()).isPositive();
+            Node.eventually(() -> assertThat(node.fanout.status().lanes())
+                    .allMatch(lane -> lane.lag().events() == 0));
             // Does what retention does after a day: it keeps only the last record.
             database.execute(
                     "delete from fanout.log l using fanout.stream s where s.no = l.stream and s.name = 'product.changes'"

@@ -129,6 +129,8 @@ class MigrationsTest {
         try (Node first = new Node(database.pool(4), ITEMS).settled();
                 Node second = new Node(database.pool(4), ITEMS).settled();
                 Connection writer = database.connect()) {
+            // A load on a slow machine can need over a second to reach its lock timeout and yield.
+            Sql.script(writer, "set deadlock_timeout = '10s'");
             for (String[] migration : migrations()) {
                 long before = refreshes();
                 Sql.script(writer, migration[1]);

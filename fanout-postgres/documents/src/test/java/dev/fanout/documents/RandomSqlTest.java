@@ -87,7 +87,8 @@ class RandomSqlTest {
         pool.setJdbcUrl(arguments[0]);
         pool.setUsername(arguments[1]);
         pool.setPassword(System.getProperty("password"));
-        try (Node node = node(pool, 40)) {
+        // At this rate the backfill outlasts the longest wait for the first phase.
+        try (Node node = node(pool, 10)) {
             System.out.println("started " + node.documents);
             System.in.readAllBytes();
         }
