@@ -249,6 +249,10 @@ public enum ProblemKind {
             Rule.WARNING,
             "The query calls a function that may read other tables.",
             "Watch those, and name the function in `unwatched`."),
+    DOCUMENT_POLICY(
+            Rule.WARNING,
+            "A loader's table has row-level security, which can hide rows from the loader's own connection.",
+            "Check that its role sees every row to publish, then call `allowRowSecurity()`."),
     DOCUMENT_DRIFT(
             Rule.WARNING,
             "The sweep found a difference that no recorded change explains. The warning ends after ten"

@@ -173,6 +173,22 @@ class RowSecurityTest {
         }
     }
 
+    @Test
+    void a_loader_whose_own_role_may_be_filtered_causes_a_warning() {
+        String kinds = "select kind from fanout.document_problems";
+        Documents definition = source("connection").table("plain", "id").installTriggers();
+        try (Node node = new Node(database.pool(4), definition).settled()) {
+            assertThat(database.column(kinds)).isEmpty();
+            execute("alter table item enable row level security; create policy most on item using (id > 1)");
+            node.applied();
+            assertThat(database.column(kinds)).containsExactly("document_policy");
+        }
+        try (Node node = new Node(database.pool(4), definition.allowRowSecurity())) {
+            node.applied();
+            assertThat(database.column(kinds)).isEmpty();
+        }
+    }
+
     private void awaitProblem(Node node) {
         Node.eventually(() -> assertThat(database.column("select cause from fanout.document_problems"))
                 .anyMatch(cause -> cause.matches(".*table \"?item.*")));

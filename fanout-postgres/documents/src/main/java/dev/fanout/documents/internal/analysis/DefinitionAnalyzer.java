@@ -127,7 +127,7 @@ public final class DefinitionAnalyzer {
                 List.copyOf(watches),
                 triggers,
                 fingerprint,
-                ClockCheck.of(definition, view, reads, sql, tx).addWarning(definition, warnings(reads, watches)),
+                ClockCheck.of(definition, view, reads, sql, tx).addWarning(definition, warnings(reads, watches, scope)),
                 scope,
                 snapshot);
     }
@@ -411,9 +411,27 @@ public final class DefinitionAnalyzer {
                 : Optional.of(warning(ProblemKind.DOCUMENT_LOOKUP, String.join("; ", causes), remedy));
     }
 
-    private List<Status.Problem> warnings(List<Read> reads, List<Watch> watches) {
+    /** A loader can read on its own connection, whose role the node cannot check. */
+    private Optional<Status.Problem> policyWarning(CatalogScope scope) throws SQLException {
+        if (definition.loader == null || definition.allowRowSecurity) {
+            return Optional.empty();
+        }
+        List<String> tables =
+                Sql.texts(tx, sql.get("find-row-security"), scope.columns().keySet());
+        return tables.isEmpty()
+                ? Optional.empty()
+                : Optional.of(warning(
+                        ProblemKind.DOCUMENT_POLICY,
+                        "row-level security on " + oneLine(String.join(", ", tables))
+                                + " can hide rows from the loader if it reads on its own connection",
+                        "Check that the loader's role sees every row to publish, then call allowRowSecurity()."));
+    }
+
+    private List<Status.Problem> warnings(List<Read> reads, List<Watch> watches, CatalogScope scope)
+            throws SQLException {
         List<Status.Problem> warnings = new ArrayList<>();
         indexWarning(watches).ifPresent(warnings::add);
+        policyWarning(scope).ifPresent(warnings::add);
         if (!doubtfulClauses.isEmpty()) {
             warnings.add(warning(
                     ProblemKind.DOCUMENT_QUERY,

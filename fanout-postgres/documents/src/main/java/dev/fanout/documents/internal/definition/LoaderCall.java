@@ -4,7 +4,7 @@ package dev.fanout.documents.internal.definition;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
-/** Marks the thread that runs a Java loader, so that the Spring Boot starter can bypass Hibernate's cache for it. */
+/** Marks the thread that runs a Java loader, so that the Spring Boot starter can bypass caches for it. */
 public final class LoaderCall {
 
     private static final ThreadLocal<String> CURRENT = new ThreadLocal<>();

@@ -122,6 +122,7 @@ public final class DocumentRegistry implements FanoutCustomizer, SmartInitializi
             openAll();
         }
         // Also without a definition, because an audit in shadow mode can have a loader.
+        SpringCacheBypass.install(beans);
         if (HibernateTenancy.PRESENT && hasOwnEngine(beans)) {
             HibernateCacheBypass.install(
                     beans, beans.getBeanProvider(HibernateWarnings.class).getIfAvailable(HibernateWarnings::new));
