@@ -16,6 +16,7 @@ import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.ItemRetries.Stalled;
 import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.spi.internal.NodeLiveness;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -71,9 +72,15 @@ final class ProblemFinder {
         this.store = engine.requireOpen();
         this.status = status;
         this.late = engine.engineConfig().lagLimits().late();
+        long start = store.platform().nanoTime();
         this.survey = store.leases().survey();
-        this.silent = engine.silentNodeFinder()
-                .observe(survey.nodes(), store.platform().nanoTime());
+        this.silent = engine
+                .nodeLiveness()
+                .observe(survey.nodes(), start, store.platform().nanoTime())
+                .stream()
+                .filter(observed -> observed.state() == NodeLiveness.State.DEAD)
+                .map(NodeLiveness.Observed::node)
+                .toList();
         this.live = new ArrayList<>(survey.nodes());
         live.removeAll(silent);
     }

@@ -44,8 +44,9 @@ final class StatusObserver {
         this.engine = engine;
         this.store = engine.requireOpen();
         EngineConfig<?> config = engine.engineConfig();
+        long start = store.platform().nanoTime();
         Survey survey = store.leases().survey();
-        engine.silentNodeFinder().observe(survey.nodes(), store.platform().nanoTime());
+        engine.nodeLiveness().observe(survey.nodes(), start, store.platform().nanoTime());
         this.layout = survey.layout();
         this.hasNodes = !survey.nodes().isEmpty();
         this.window = survey.nodes().stream()
@@ -76,14 +77,9 @@ final class StatusObserver {
             boolean isLast = platform.nanoTime() - end >= 0;
             Reading reading = engine.requireOpen().distances().read();
             status = markUnowned(monitor.classify(reading, layout), reading);
-            undecided = !isLast && (awaitsHeartbeat(first, reading) || awaitsLag(status));
+            undecided = !isLast && (monitor.awaitsHeartbeat() || awaitsLag(status));
         }
         return status;
-    }
-
-    private static boolean awaitsHeartbeat(Reading first, Reading latest) {
-        return latest.hosts().stream()
-                .anyMatch(hosts -> hosts.nodes() > 0 && first.hosts().contains(hosts));
     }
 
     /** A lane without a relay may be between two owners. */

@@ -16,7 +16,6 @@ import dev.fanout.internal.consumer.ConsumerManager;
 import dev.fanout.internal.consumer.DeclaredInstances;
 import dev.fanout.internal.lag.HandlerOutageStatusStore;
 import dev.fanout.internal.lag.LagMonitor;
-import dev.fanout.internal.lag.SilentNodeFinder;
 import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.Backoff;
@@ -31,8 +30,10 @@ import dev.fanout.internal.topology.DeclarationMapper;
 import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.spi.Declaration;
 import dev.fanout.spi.Layout;
+import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.NodeLiveness;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -76,7 +77,7 @@ public final class Engine<T> {
     private final NotificationRouter notificationRouter;
     private final LayoutCache<T> layoutCache;
     private final LagMonitor lagMonitor;
-    private final SilentNodeFinder silentNodeFinder = new SilentNodeFinder();
+    private final NodeLiveness<Node> nodeLiveness = new NodeLiveness<>(Node::no, Node::heartbeat, Node::leaseLength);
     private final ConsumerManager consumerManager;
     private final Subscriptions subscriptions;
     private final WorkerRunner opening;
@@ -535,8 +536,8 @@ public final class Engine<T> {
         return lagMonitor.read();
     }
 
-    public SilentNodeFinder silentNodeFinder() {
-        return silentNodeFinder;
+    public NodeLiveness<Node> nodeLiveness() {
+        return nodeLiveness;
     }
 
     public DeclaredInstances declaredInstances() {

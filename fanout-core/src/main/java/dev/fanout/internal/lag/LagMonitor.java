@@ -267,6 +267,11 @@ public final class LagMonitor implements Worker {
         return status;
     }
 
+    /** Returns whether the readings so far leave open if some child's nodes are live. */
+    public synchronized boolean awaitsHeartbeat() {
+        return hosts.awaitsHeartbeat();
+    }
+
     /** A child that this process declares is exempt: the process may be about to start and deliver the backlog. */
     private boolean isOverdue(Reading reading, String child) {
         return reading.places().stream()

@@ -2,13 +2,14 @@
 package dev.fanout.internal.lag;
 
 import dev.fanout.spi.Distances.Hosts;
+import dev.fanout.spi.internal.NodeLiveness;
+import dev.fanout.spi.internal.NodeLiveness.Observed;
+import dev.fanout.spi.internal.NodeLiveness.State;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Finds the attached children that no live node can run, from successive readings and this process's monotonic clock.
@@ -16,17 +17,20 @@ import java.util.function.Predicate;
  */
 final class UnownedChildFinder {
 
-    private final Duration leaseLength;
-    private Map<String, Observation> observations = Map.of();
-
-    private record Observation(Hosts hosts, long since) {}
+    private final NodeLiveness<Hosts> liveness;
+    private List<Observed<Hosts>> latest = List.of();
 
     UnownedChildFinder(Duration leaseLength) {
-        this.leaseLength = leaseLength;
+        this.liveness = new NodeLiveness<>(
+                Hosts::child, Hosts::heartbeats, hosts -> hosts.nodes() == 0 ? leaseLength : hosts.leaseLength());
     }
 
     void reset() {
-        observations = Map.of();
+        liveness.reset();
+    }
+
+    boolean awaitsHeartbeat() {
+        return latest.stream().anyMatch(hosts -> hosts.node().nodes() > 0 && hosts.state() == State.CHECKING);
     }
 
     /**
@@ -36,20 +40,12 @@ final class UnownedChildFinder {
      * @param overdue whether events have waited long enough for a child that its lack of hosts needs no second reading
      */
     Set<String> unowned(List<Hosts> reading, Predicate<String> overdue, long now) {
-        Map<String, Observation> current = new HashMap<>();
-        Set<String> unowned = new HashSet<>();
-        for (Hosts hosts : reading) {
-            Observation before = observations.get(hosts.child());
-            Observation observation =
-                    before != null && before.hosts().equals(hosts) ? before : new Observation(hosts, now);
-            current.put(hosts.child(), observation);
-            boolean absent = hosts.nodes() == 0;
-            Duration wait = absent ? leaseLength : hosts.leaseLength();
-            if (now - observation.since() >= wait.toNanos() || (absent && overdue.test(hosts.child()))) {
-                unowned.add(hosts.child());
-            }
-        }
-        observations = current;
-        return unowned;
+        latest = liveness.observe(reading, now, now);
+        return latest.stream()
+                .filter(hosts -> hosts.state() == State.DEAD
+                        || (hosts.node().nodes() == 0
+                                && overdue.test(hosts.node().child())))
+                .map(hosts -> hosts.node().child())
+                .collect(Collectors.toSet());
     }
 }

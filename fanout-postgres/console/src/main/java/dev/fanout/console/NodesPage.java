@@ -2,7 +2,8 @@
 package dev.fanout.console;
 
 import dev.fanout.Inspector.NodeStatus;
-import dev.fanout.console.NodeLiveness.Observed;
+import dev.fanout.spi.internal.NodeLiveness;
+import dev.fanout.spi.internal.NodeLiveness.Observed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -14,10 +15,13 @@ import java.util.stream.Collectors;
 /** The registered nodes: whether each is live, its version, and what it owns. */
 final class NodesPage {
 
-    private final NodeLiveness liveness = new NodeLiveness(System::nanoTime);
+    private final NodeLiveness<NodeStatus> liveness =
+            new NodeLiveness<>(NodeStatus::number, NodeStatus::heartbeat, NodeStatus::leaseLength);
 
     Page show(Exchange exchange) {
-        List<Observed> nodes = liveness.observe(exchange.fanout().inspect()::nodes);
+        long start = System.nanoTime();
+        List<NodeStatus> registered = exchange.fanout().inspect().nodes();
+        List<Observed<NodeStatus>> nodes = liveness.observe(registered, start, System.nanoTime());
         long versions = nodes.stream()
                 .filter(one -> one.state() != NodeLiveness.State.DEAD)
                 .flatMapToInt(one -> one.node().schemaVersion().stream())
@@ -29,7 +33,7 @@ final class NodesPage {
         return new Page("nodes", "Nodes", 2, model);
     }
 
-    private static Model row(Exchange exchange, Observed observed) {
+    private static Model row(Exchange exchange, Observed<NodeStatus> observed) {
         NodeStatus node = observed.node();
         Badge badge = switch (observed.state()) {
             case LIVE -> Badge.ok("Live");

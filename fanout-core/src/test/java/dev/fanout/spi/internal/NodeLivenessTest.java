@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.console;
+package dev.fanout.spi.internal;
 
-import static dev.fanout.console.NodeLiveness.State.CHECKING;
-import static dev.fanout.console.NodeLiveness.State.DEAD;
-import static dev.fanout.console.NodeLiveness.State.LIVE;
+import static dev.fanout.spi.internal.NodeLiveness.State.CHECKING;
+import static dev.fanout.spi.internal.NodeLiveness.State.DEAD;
+import static dev.fanout.spi.internal.NodeLiveness.State.LIVE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Inspector.NodeStatus;
@@ -11,13 +11,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class NodeLivenessTest {
 
-    private final AtomicLong nanos = new AtomicLong();
-    private final NodeLiveness liveness = new NodeLiveness(nanos::get);
+    private final NodeLiveness<NodeStatus> liveness =
+            new NodeLiveness<>(NodeStatus::number, NodeStatus::heartbeat, NodeStatus::leaseLength);
 
     @Test
     void a_node_is_live_after_a_heartbeat_and_dead_after_a_lease_length_without_one() {
@@ -36,9 +35,9 @@ class NodeLivenessTest {
     }
 
     private NodeLiveness.State read(long second, long heartbeat) {
-        nanos.set(Duration.ofSeconds(second).toNanos());
+        long now = Duration.ofSeconds(second).toNanos();
         NodeStatus node =
                 new NodeStatus(1, "a", OptionalInt.empty(), heartbeat, Duration.ofSeconds(10), Set.of(), Set.of());
-        return liveness.observe(() -> List.of(node)).get(0).state();
+        return liveness.observe(List.of(node), now, now).get(0).state();
     }
 }
