@@ -11,10 +11,12 @@ public final class LagLimits {
 
     private final Duration late;
     private final Duration stuck;
+    private final double retentionUsed;
 
-    private LagLimits(Duration late, Duration stuck) {
+    private LagLimits(Duration late, Duration stuck, double retentionUsed) {
         this.late = late;
         this.stuck = stuck;
+        this.retentionUsed = retentionUsed;
     }
 
     /**
@@ -23,7 +25,7 @@ public final class LagLimits {
      * @return the limits
      */
     public static LagLimits defaults() {
-        return new LagLimits(Duration.ofSeconds(30), Duration.ofMinutes(1));
+        return new LagLimits(Duration.ofSeconds(30), Duration.ofMinutes(1), 0.8);
     }
 
     /**
@@ -42,7 +44,7 @@ public final class LagLimits {
      * @throws IllegalArgumentException if it is not positive, or over a year
      */
     public LagLimits late(Duration value) {
-        return new LagLimits(Bounds.positive("late", value), stuck);
+        return new LagLimits(Bounds.positive("late", value), stuck, retentionUsed);
     }
 
     /**
@@ -61,7 +63,29 @@ public final class LagLimits {
      * @throws IllegalArgumentException if it is not positive, or over a year
      */
     public LagLimits stuck(Duration value) {
-        return new LagLimits(late, Bounds.positive("stuck", value));
+        return new LagLimits(late, Bounds.positive("stuck", value), retentionUsed);
+    }
+
+    /**
+     * {@return the share of a stream's retention, less the child's delay, from which an unread event raises the problem
+     * {@code retention_near}} The default is 0.8.
+     */
+    public double retentionUsed() {
+        return retentionUsed;
+    }
+
+    /**
+     * Sets {@link #retentionUsed()}.
+     *
+     * @param share the new value
+     * @return a copy with the new value
+     * @throws IllegalArgumentException if it is not above 0 and at most 1
+     */
+    public LagLimits retentionUsed(double share) {
+        if (!(share > 0 && share <= 1)) {
+            throw new IllegalArgumentException("retentionUsed must be above 0 and at most 1, but is " + share);
+        }
+        return new LagLimits(late, stuck, share);
     }
 
     @Override

@@ -1,29 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres;
 
+import dev.fanout.Fanout;
+import dev.fanout.Inspector;
 import dev.fanout.Inspector.TableSize;
+import dev.fanout.LagLimits;
+import dev.fanout.Settings;
+import dev.fanout.Status.Problem;
 import dev.fanout.postgres.internal.doctor.DiskReport;
 import dev.fanout.postgres.internal.doctor.Examination;
 import dev.fanout.postgres.internal.doctor.Limits;
+import dev.fanout.postgres.internal.doctor.UnusedCodec;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
+import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 
 /**
  * Examines a database for common faults, and gives a remedy for each. Immutable and thread-safe.
  *
- * <p>The doctor changes nothing and does not open the store, so it also works where {@code build()} fails. Connect as
+ * <p>The doctor changes nothing, and also works where {@code build()} fails. Connect as
  * the application does: the checks of privileges, the pooler and notifications describe the given data source.
  */
 public final class Doctor {
 
+    private static final Duration MIN_LEASE = Duration.ofMillis(100);
+
     private final DataSource dataSource;
     private final SchemaName schema;
     private final Duration longTransaction;
-    private final double retentionUsed;
+    private final LagLimits lagLimits;
     private final long bloatBytes;
     private final Duration timeout;
 
@@ -31,13 +41,13 @@ public final class Doctor {
             DataSource dataSource,
             SchemaName schema,
             Duration longTransaction,
-            double retentionUsed,
+            LagLimits lagLimits,
             long bloatBytes,
             Duration timeout) {
         this.dataSource = dataSource;
         this.schema = schema;
         this.longTransaction = longTransaction;
-        this.retentionUsed = retentionUsed;
+        this.lagLimits = lagLimits;
         this.bloatBytes = bloatBytes;
         this.timeout = timeout;
     }
@@ -55,7 +65,7 @@ public final class Doctor {
                 Objects.requireNonNull(dataSource, "dataSource"),
                 new SchemaName(schema),
                 Duration.ofMinutes(5),
-                0.8,
+                LagLimits.defaults(),
                 64L << 20,
                 Duration.ofSeconds(5));
     }
@@ -68,7 +78,7 @@ public final class Doctor {
      */
     public Doctor longTransaction(Duration age) {
         requireRange("longTransaction", age, Duration.ofDays(365));
-        return new Doctor(dataSource, schema, age, retentionUsed, bloatBytes, timeout);
+        return new Doctor(dataSource, schema, age, lagLimits, bloatBytes, timeout);
     }
 
     /**
@@ -78,10 +88,7 @@ public final class Doctor {
      * @return a doctor with this threshold
      */
     public Doctor retentionUsed(double share) {
-        if (!(share > 0 && share <= 1)) {
-            throw new IllegalArgumentException("retentionUsed must be above 0 and at most 1, but is " + share);
-        }
-        return new Doctor(dataSource, schema, longTransaction, share, bloatBytes, timeout);
+        return new Doctor(dataSource, schema, longTransaction, lagLimits.retentionUsed(share), bloatBytes, timeout);
     }
 
     /**
@@ -94,7 +101,7 @@ public final class Doctor {
         if (bytes < 0) {
             throw new IllegalArgumentException("bloatBytes must not be negative, but is " + bytes);
         }
-        return new Doctor(dataSource, schema, longTransaction, retentionUsed, bytes, timeout);
+        return new Doctor(dataSource, schema, longTransaction, lagLimits, bytes, timeout);
     }
 
     /**
@@ -105,18 +112,49 @@ public final class Doctor {
      */
     public Doctor timeout(Duration timeout) {
         requireRange("timeout", timeout, Duration.ofHours(1));
-        return new Doctor(dataSource, schema, longTransaction, retentionUsed, bloatBytes, timeout);
+        return new Doctor(dataSource, schema, longTransaction, lagLimits, bloatBytes, timeout);
     }
 
     /**
      * Runs all checks. A check that cannot run yields a finding of severity {@link Severity#UNKNOWN}. The call takes
-     * up to a heartbeat interval on a healthy database, and a lease length if a node has died.
+     * up to a heartbeat interval on a healthy database, and a lease length if a node has died or a child is late.
      *
      * @return the findings in the order of {@link Check}; empty if the database is healthy
      * @throws dev.fanout.FanoutException if the data source gives no connection
      */
     public List<Finding> examine() {
-        return Examination.run(dataSource, schema, new Limits(longTransaction, retentionUsed, bloatBytes, timeout));
+        return run(this::observeProblems);
+    }
+
+    /**
+     * Runs all checks as {@link #examine()} does, with problems that the caller has already read. It does not wait for
+     * heartbeats, and {@link #retentionUsed} has no effect.
+     *
+     * @param problems the result of {@link Inspector#problems} for this schema
+     * @return the findings in the order of {@link Check}
+     * @throws dev.fanout.FanoutException if the data source gives no connection
+     */
+    public List<Finding> examine(List<Problem> problems) {
+        List<Problem> copy = List.copyOf(problems);
+        return run(() -> copy);
+    }
+
+    private List<Finding> run(Supplier<List<Problem>> problems) {
+        return Examination.run(dataSource, schema, new Limits(longTransaction, bloatBytes, timeout), problems);
+    }
+
+    private List<Problem> observeProblems() {
+        // The store uses the lease length as the timeout of its statements.
+        Duration lease = timeout.compareTo(MIN_LEASE) < 0 ? MIN_LEASE : timeout;
+        try (Fanout<Connection> fanout = Fanout.builder(PostgresStore.forDoctor(dataSource, schema.value()))
+                .codec(new UnusedCodec())
+                .settings(Settings.defaults()
+                        .heartbeatInterval(MIN_LEASE.dividedBy(4))
+                        .leaseLength(lease))
+                .lagLimits(lagLimits)
+                .build()) {
+            return fanout.inspect().problems(fanout.inspect().observeStatus());
+        }
     }
 
     /**
@@ -169,10 +207,18 @@ public final class Doctor {
         VACUUM,
         /** No live node runs an attached child. */
         CHILD_NOT_RUN,
-        /** A child's oldest unread record is close to the end of the stream's retention. */
+        /** A child or a queue instance has lost events to retention, or is about to. */
         RETENTION,
         /** Documents have faulty triggers, a lookup without an index, failing documents or a held refresh. */
-        DOCUMENTS
+        DOCUMENTS,
+        /** {@link Inspector#problems} lists a problem that belongs to no other check. */
+        STATUS,
+        /** A crash or a failover can lose committed events, or commits wait for a missing standby. */
+        DURABILITY,
+        /** A setting disables triggers, prevents the start, or can disturb the engine's statements. */
+        SETTINGS,
+        /** fanout cannot detect a failover or a restore on this server. */
+        FAILOVER
     }
 
     /** How urgent a finding is. */
@@ -181,7 +227,7 @@ public final class Doctor {
         UNKNOWN,
         /** fanout works, but is slower or at risk. */
         WARNING,
-        /** fanout cannot start, does not deliver, or can lose events. */
+        /** fanout cannot start, or data is lost, wrong or undeliverable. */
         ERROR
     }
 

@@ -107,6 +107,7 @@ public final class PostgresStore implements Store<Connection> {
     private final SystemPlatform platform = SystemPlatform.create("worker");
     private final @Nullable HikariDataSource ownPool;
     private final StoreOpener storeOpener;
+    private final boolean forDoctor;
     private final PostgresAppends appends;
     private final TenantNotifyDebouncer tenantNotifications;
     private final PostgresOutbox outbox;
@@ -135,6 +136,7 @@ public final class PostgresStore implements Store<Connection> {
         StoreContext storeContext =
                 new StoreContext(settings.schema, settings.pool, DirectConnections.of(settings.pool, settings.direct));
         this.ownPool = settings.ownPool;
+        this.forDoctor = settings.forDoctor;
         this.interceptor = settings.interceptor;
         this.storeOpener = new StoreOpener(storeContext, settings.mode, settings.administrative);
         this.appends = new PostgresAppends(storeContext);
@@ -183,6 +185,13 @@ public final class PostgresStore implements Store<Connection> {
      */
     public static PostgresStore of(DataSource dataSource) {
         return builder(dataSource).build();
+    }
+
+    /** Returns a store that is only read. It opens no direct connection; naming a source avoids the warning about LISTEN. */
+    static PostgresStore forDoctor(DataSource dataSource, String schema) {
+        Builder builder = builder(dataSource).schema(schema).administrative().direct(dataSource);
+        builder.forDoctor = true;
+        return builder.build();
     }
 
     /**
@@ -299,7 +308,7 @@ public final class PostgresStore implements Store<Connection> {
                 .filter(child -> child.kind().equalsIgnoreCase(ChildSpec.Kind.TRANSACTIONAL.name()))
                 .map(Declaration.Child::name)
                 .toList();
-        return storeOpener.open(declaration);
+        return forDoctor ? storeOpener.openUnchecked(declaration) : storeOpener.open(declaration);
     }
 
     @Override
@@ -440,6 +449,7 @@ public final class PostgresStore implements Store<Connection> {
         private SchemaName schema = new SchemaName("fanout");
         private MigrationMode mode = MigrationMode.MIGRATE;
         private boolean administrative;
+        private boolean forDoctor;
         private @Nullable DataSource direct;
         private @Nullable Integer deliveries;
         private @Nullable DeliveryInterceptor interceptor;

@@ -153,7 +153,7 @@ class ConfigurationTest {
         if (value instanceof Duration duration) {
             return formatDuration(duration);
         }
-        if (value instanceof Number number) {
+        if (value instanceof Number number && !(value instanceof Double)) {
             long n = number.longValue();
             if (n == Integer.MAX_VALUE) {
                 return "unlimited";

@@ -37,12 +37,10 @@ final class ChildProblemFinder {
     /** The number of children for which the cause of a parked entity is read. Each costs a query. */
     private static final int MAX_CAUSE_QUERIES = 10;
 
-    /** The share of the retention from which an unread record is reported, as by the doctor's default. */
-    private static final double RETENTION_USED = 0.8;
-
     private final Store<?> store;
     private final Survey survey;
     private final List<Node> live;
+    private final double retentionUsed;
     private int causeQueries;
     private @Nullable ThrottledChildren throttled;
 
@@ -85,10 +83,11 @@ final class ChildProblemFinder {
         }
     }
 
-    ChildProblemFinder(Store<?> store, Survey survey, List<Node> live) {
+    ChildProblemFinder(Store<?> store, Survey survey, List<Node> live, double retentionUsed) {
         this.store = store;
         this.survey = survey;
         this.live = live;
+        this.retentionUsed = retentionUsed;
     }
 
     List<Problem> find(Attachment attachment, List<Status.Child> partitions) {
@@ -240,7 +239,7 @@ final class ChildProblemFinder {
                 .orElse(Duration.ZERO);
         Duration delay = child.attachment().delay();
         return survey.layout().stream(child.attachment().stream())
-                .filter(stream -> nearsRetention(late, stream.retention().minus(delay)))
+                .filter(stream -> nearsRetention(late, stream.retention().minus(delay), retentionUsed))
                 .map(stream -> ProblemKind.RETENTION_NEAR.problem(
                         child.name(),
                         child.name() + " is about to lose events to retention",
@@ -256,8 +255,8 @@ final class ChildProblemFinder {
                                 + ", or declare a longer retention(..) for the stream and restart a node."));
     }
 
-    static boolean nearsRetention(Duration age, Duration retention) {
-        return !age.isZero() && seconds(age) >= RETENTION_USED * seconds(retention);
+    static boolean nearsRetention(Duration age, Duration retention, double share) {
+        return !age.isZero() && seconds(age) >= share * seconds(retention);
     }
 
     /** A retention can be too long for a count of milliseconds. */

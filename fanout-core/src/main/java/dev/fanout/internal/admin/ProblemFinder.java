@@ -15,8 +15,8 @@ import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.ItemRetries.Stalled;
-import dev.fanout.spi.internal.ProblemKind;
 import dev.fanout.spi.internal.NodeLiveness;
+import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -63,6 +63,8 @@ final class ProblemFinder {
     private final Store<?> store;
     private final Status status;
     private final Duration late;
+    private final double retentionUsed;
+    private final PendingLossFinder pendingLosses;
     private final Survey survey;
     private final List<Node> silent;
     private final List<Node> live;
@@ -83,6 +85,8 @@ final class ProblemFinder {
                 .toList();
         this.live = new ArrayList<>(survey.nodes());
         live.removeAll(silent);
+        this.retentionUsed = engine.engineConfig().lagLimits().retentionUsed();
+        this.pendingLosses = new PendingLossFinder(store, survey.layout());
     }
 
     List<Problem> find(Supplier<List<Queue.Statistics>> queues) {
@@ -171,7 +175,8 @@ final class ProblemFinder {
             stalled.addAll(QueueProblems.readStalled(store, late));
         }
         for (Queue.Statistics queue : queues) {
-            problems.addAll(QueueProblems.find(queue, survey.layout()));
+            problems.addAll(QueueProblems.find(queue, survey.layout(), retentionUsed));
+            pendingLosses.find(queue, late).ifPresent(problems::add);
             for (Stalled items : stalled) {
                 Problem problem = QueueProblems.of(items);
                 if (items.queue().equals(queue.queue()) && !isExplained(problem)) {
@@ -190,10 +195,13 @@ final class ProblemFinder {
     private void checkChildren() {
         Map<String, List<Status.Child>> partitions =
                 status.allChildren().stream().collect(Collectors.groupingBy(Status.Child::child));
-        ChildProblemFinder finder = new ChildProblemFinder(store, survey, live);
+        ChildProblemFinder finder = new ChildProblemFinder(store, survey, live, retentionUsed);
         survey.layout().attachments().stream()
                 .sorted(Comparator.comparing(Layout.Attachment::child))
-                .forEach(child ->
-                        problems.addAll(finder.find(child, partitions.getOrDefault(child.child(), List.of()))));
+                .forEach(child -> {
+                    List<Status.Child> ofChild = partitions.getOrDefault(child.child(), List.of());
+                    problems.addAll(finder.find(child, ofChild));
+                    pendingLosses.find(child, ofChild).ifPresent(problems::add);
+                });
     }
 }

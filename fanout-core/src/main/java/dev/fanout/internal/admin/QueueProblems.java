@@ -59,12 +59,12 @@ final class QueueProblems {
                 "Fix the cause; the consumer retries by itself. Return Outcome.park for an item that can never succeed.");
     }
 
-    static List<Problem> find(Queue.Statistics queue, Layout layout) {
+    static List<Problem> find(Queue.Statistics queue, Layout layout, double retentionUsed) {
         String name = queue.queue();
         List<Problem> problems = new ArrayList<>();
         layout.attachment(name)
                 .flatMap(attachment -> layout.stream(attachment.stream()))
-                .filter(stream -> ChildProblemFinder.nearsRetention(queue.behind(), stream.retention()))
+                .filter(stream -> ChildProblemFinder.nearsRetention(queue.behind(), stream.retention(), retentionUsed))
                 .ifPresent(stream -> problems.add(ProblemKind.RETENTION_NEAR.problem(
                         name,
                         "an instance of " + name + " is about to lose events to retention",

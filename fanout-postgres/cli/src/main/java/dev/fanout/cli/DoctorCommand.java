@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Prints the findings of {@link Doctor}, worst first, and the children's failures. */
+/** Prints the findings of {@link Doctor}, worst first, with the problems of the status. */
 @Command(name = "doctor", description = "Check the database for common faults. Connect as the application does.")
 final class DoctorCommand implements Action {
 
@@ -30,40 +30,29 @@ final class DoctorCommand implements Action {
     @Override
     public Exit run(Session session) {
         Doctor doctor = Doctor.of(session.dataSource(), session.schema());
-        List<Doctor.Finding> findings = (longTransaction == null ? doctor : doctor.longTransaction(longTransaction))
-                .examine().stream()
+        if (longTransaction != null) {
+            doctor = doctor.longTransaction(longTransaction);
+        }
+        Optional<ProblemReport> report = observe(session);
+        List<Status.Problem> problems = report.map(ProblemReport::problems).orElse(List.of());
+        List<Doctor.Finding> findings = (report.isPresent() ? doctor.examine(problems) : doctor.examine())
+                .stream()
                         .sorted(Comparator.comparing(Doctor.Finding::severity).reversed())
                         .toList();
-        List<String> lines = new ArrayList<>();
-        for (Doctor.Finding finding : findings) {
-            lines.add(finding.severity() + " " + Text.label(finding.check()) + ": " + finding.problem());
-            finding.remedy().lines().forEach(line -> lines.add("  " + line));
-        }
         Exit exit = findings.isEmpty()
                 ? Exit.OK
                 : findings.get(0).severity() == Doctor.Severity.ERROR ? Exit.CRITICAL : Exit.WARNING;
-        String unchecked = "";
-        List<Map<String, Object>> problemsJson = List.of();
-        // After any other error, the engine may be unable to open the schema.
-        if (findings.stream()
-                .noneMatch(finding ->
-                        finding.severity() == Doctor.Severity.ERROR && finding.check() != Doctor.Check.CHILD_NOT_RUN)) {
-            try {
-                ProblemReport problems = failures(session, findings);
-                lines.addAll(
-                        problems.hasNoNodes() || problems.exit().compareTo(exit) > 0 ? 0 : lines.size(),
-                        problems.lines());
-                problemsJson = problems.json();
-                exit = problems.exit().compareTo(exit) > 0 ? problems.exit() : exit;
-            } catch (FanoutException | CommandFailure unreadable) {
-                unchecked = "The children's problems were not checked: " + firstLine(unreadable);
+        List<String> lines = new ArrayList<>();
+        for (Doctor.Finding finding : findings) {
+            if (problems.stream()
+                    .noneMatch(problem -> finding.problem().equals(problem.summary() + ": " + problem.cause()))) {
+                lines.add(finding.severity() + " " + Text.label(finding.check()) + ": " + finding.problem());
+                finding.remedy().lines().forEach(line -> lines.add("  " + line));
             }
         }
+        report.ifPresent(found -> lines.addAll(found.exit() == exit ? 0 : lines.size(), found.lines()));
         if (lines.isEmpty()) {
             lines.add("OK: no faults in " + session.target());
-        }
-        if (!unchecked.isEmpty()) {
-            lines.add(unchecked);
         }
         Doctor.DiskUse disk = new Doctor.DiskUse(List.of(), Optional.empty());
         lines.add("");
@@ -81,7 +70,7 @@ final class DoctorCommand implements Action {
                                 "findings",
                                 findings.stream().map(DoctorCommand::json).toList(),
                                 "problems",
-                                problemsJson,
+                                report.map(ProblemReport::json).orElse(List.of()),
                                 "tables",
                                 disk.tables().stream()
                                         .map(DoctorCommand::tableJson)
@@ -92,21 +81,15 @@ final class DoctorCommand implements Action {
         return exit;
     }
 
-    /** Returns the problems that stop delivery or make data wrong. The database can be faultless all the same. */
-    private static ProblemReport failures(Session session, List<Doctor.Finding> findings) {
-        // Only an observation shows whether a child lacks a node because every node has died.
-        boolean notRun = findings.stream().anyMatch(finding -> finding.check() == Doctor.Check.CHILD_NOT_RUN);
-        Status status = notRun
-                ? session.fanout().inspect().observeStatus()
-                : session.fanout().status();
-        return new ProblemReport(
-                session,
-                status,
-                session.fanout().inspect().problems(status).stream()
-                        .filter(problem -> problem.severity() == Status.Severity.ERROR
-                                || (notRun && problem.kind().equals("no_nodes"))
-                                || List.of("store_down", "rebuild_failing").contains(problem.kind()))
-                        .toList());
+    /** Returns what {@code fanout status} reports, or empty where that command fails. The doctor then finds the cause. */
+    private static Optional<ProblemReport> observe(Session session) {
+        try {
+            Status status = session.fanout().inspect().observeStatus();
+            return Optional.of(new ProblemReport(
+                    session, status, session.fanout().inspect().problems(status)));
+        } catch (FanoutException | CommandFailure unreadable) {
+            return Optional.empty();
+        }
     }
 
     private static String firstLine(Exception failure) {

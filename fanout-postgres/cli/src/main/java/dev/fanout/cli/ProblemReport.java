@@ -22,6 +22,10 @@ final class ProblemReport {
         this.problems = problems;
     }
 
+    List<Problem> problems() {
+        return problems;
+    }
+
     Exit exit() {
         return problems.isEmpty() ? Exit.OK : severity(problems.get(0));
     }

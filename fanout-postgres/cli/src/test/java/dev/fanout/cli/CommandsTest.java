@@ -572,8 +572,10 @@ class CommandsTest {
 
         run("migrate --schema other").exits(0);
         run("validate --schema other").exits(0);
-        assertThat(run("doctor").exits(0).out()).startsWith("OK").containsPattern("\nevent +\\d+ KiB");
-        assertThat(run("doctor --json").exits(0).out()).contains("\"bytesPerDay\"");
+        assertThat(run("doctor").exits(1).out())
+                .contains("WARNING durability: fsync is off")
+                .containsPattern("\nevent +\\d+ KiB");
+        assertThat(run("doctor --json").exits(1).out()).contains("\"bytesPerDay\"");
     }
 
     @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.doctor;
 
+import dev.fanout.Status.Problem;
 import dev.fanout.postgres.Doctor.Check;
 import dev.fanout.postgres.Doctor.Finding;
 import dev.fanout.postgres.Doctor.Severity;
@@ -10,18 +11,19 @@ import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 
 /** Runs every check once. A check that fails becomes a finding, and the others still run. */
 public final class Examination {
 
     /** A standby has no notifications, and shows neither the primary's sessions and statistics nor current heartbeats. */
-    private static final Set<Check> NEED_PRIMARY =
-            Set.of(Check.NOTIFY, Check.LONG_TRANSACTION, Check.VACUUM, Check.CHILD_NOT_RUN);
+    private static final Set<Check> NEED_PRIMARY = Set.of(
+            Check.NOTIFY, Check.LONG_TRANSACTION, Check.VACUUM, Check.CHILD_NOT_RUN, Check.RETENTION, Check.STATUS);
 
     /** These have nothing to examine until the store is installed. */
-    private static final Set<Check> NEED_STORE =
-            Set.of(Check.SEQUENCES, Check.CHILD_NOT_RUN, Check.RETENTION, Check.DOCUMENTS);
+    private static final Set<Check> NEED_STORE = Set.of(
+            Check.SEQUENCES, Check.CHILD_NOT_RUN, Check.RETENTION, Check.DOCUMENTS, Check.STATUS, Check.FAILOVER);
 
     private final SchemaName schema;
     private final Server server;
@@ -29,24 +31,26 @@ public final class Examination {
     private final PrivilegeCheck privileges;
     private final SchemaStateChecks schemaState;
     private final VacuumChecks vacuum;
-    private final ChildChecks children;
-    private final DocumentCheck documents;
+    private final ProblemChecks problems;
+    private final ServerChecks configuration;
 
-    private Examination(Database database, SchemaName schema, Limits limits) throws SQLException {
+    private Examination(Database database, SchemaName schema, Limits limits, Supplier<List<Problem>> source)
+            throws SQLException {
         this.schema = schema;
         this.server = Server.read(database);
         this.connections = new ConnectionChecks(database, server, limits);
         this.privileges = new PrivilegeCheck(database, server);
         this.schemaState = new SchemaStateChecks(database, server, schema);
         this.vacuum = new VacuumChecks(database, server, limits);
-        this.children = new ChildChecks(database, limits);
-        this.documents = new DocumentCheck(database);
+        this.problems = new ProblemChecks(database, source);
+        this.configuration = new ServerChecks(database, server);
     }
 
-    public static List<Finding> run(DataSource dataSource, SchemaName schema, Limits limits) {
+    public static List<Finding> run(
+            DataSource dataSource, SchemaName schema, Limits limits, Supplier<List<Problem>> source) {
         Examination examination;
         try {
-            examination = new Examination(new Database(dataSource, schema, limits.timeout()), schema, limits);
+            examination = new Examination(new Database(dataSource, schema, limits.timeout()), schema, limits, source);
         } catch (SQLException e) {
             throw SqlFailures.of("examining the database", e);
         }
@@ -80,13 +84,18 @@ public final class Examination {
             case SEQUENCES -> schemaState::checkSequences;
             case SCHEMA_VERSION -> schemaState::checkVersion;
             case VACUUM -> vacuum::checkTables;
-            case CHILD_NOT_RUN -> children::checkNodes;
-            case RETENTION -> children::checkRetention;
-            case DOCUMENTS -> documents::check;
+            case CHILD_NOT_RUN, RETENTION, STATUS -> report -> problems.check(check, report);
+            case DOCUMENTS -> problems::checkDocuments;
+            case DURABILITY -> configuration::checkDurability;
+            case SETTINGS -> configuration::checkSettings;
+            case FAILOVER -> configuration::checkFailover;
         };
     }
 
-    private static String advice(Exception failure) {
+    private static String advice(Throwable failure) {
+        if (!(failure instanceof SQLException) && failure.getCause() != null) {
+            return advice(failure.getCause());
+        }
         String state = failure instanceof SQLException sql ? sql.getSQLState() : null;
         return switch (state == null ? "" : state) {
             case "42501" -> "Run the doctor as the schema's owner, or with the runner role.";

@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
 final class Report {
 
     private static final Pattern PLAIN_WORD = Pattern.compile("\\w[\\w.-]*");
+    private static final Pattern QUOTED_COMMAND = Pattern.compile("`(fanout [^`]+)`");
     private static final int MAX_NAMES = 8;
 
     private final Check check;
@@ -40,8 +41,21 @@ final class Report {
     String command(String... words) {
         return Arrays.stream(words)
                 .map(word -> PLAIN_WORD.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'")
-                .collect(Collectors.joining(
-                        " ", "fanout ", schema.value().equals("fanout") ? "" : " --schema " + schema.value()));
+                .collect(Collectors.joining(" ", "fanout ", schemaOption()));
+    }
+
+    /** Returns a problem's remedy, followed by each command that it quotes, for this schema. */
+    String withCommands(String remedy) {
+        return remedy
+                + QUOTED_COMMAND
+                        .matcher(remedy)
+                        .results()
+                        .map(match -> "\n" + match.group(1) + schemaOption())
+                        .collect(Collectors.joining());
+    }
+
+    private String schemaOption() {
+        return schema.value().equals("fanout") ? "" : " --schema " + schema.value();
     }
 
     static String list(List<String> names) {

@@ -10,8 +10,16 @@ import java.sql.SQLException;
  * @param role the role that statements run as
  * @param login the role that logged in, whose settings apply
  * @param installed whether the schema holds a store of any version
+ * @param managedStorage whether the server is Aurora or Neon, whose storage provides durability and recovery
  */
-record Server(boolean standby, boolean readOnly, String role, String login, String database, boolean installed) {
+record Server(
+        boolean standby,
+        boolean readOnly,
+        String role,
+        String login,
+        String database,
+        boolean installed,
+        boolean managedStorage) {
 
     static Server read(Database database) throws SQLException {
         return database.query(
@@ -22,7 +30,8 @@ record Server(boolean standby, boolean readOnly, String role, String login, Stri
                                 row.getString("role"),
                                 row.getString("login"),
                                 row.getString("database"),
-                                row.getBoolean("installed")))
+                                row.getBoolean("installed"),
+                                row.getBoolean("managed_storage")))
                 .get(0);
     }
 }

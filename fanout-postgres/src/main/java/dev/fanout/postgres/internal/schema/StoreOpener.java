@@ -69,6 +69,12 @@ public final class StoreOpener {
         }
     }
 
+    /** Opens the store for the doctor, which checks the server and the schema itself and accepts read-only sessions. */
+    public Layout openUnchecked(Declaration declaration) {
+        storeContext.declare(declaration);
+        return readLayout();
+    }
+
     private Layout openOnce(Declaration declaration) {
         checkConnectivity();
         ServerInfo serverInfo = ServerInfo.read(storeContext).check();
@@ -140,9 +146,13 @@ public final class StoreOpener {
         }
     }
 
+    private Layout readLayout() {
+        return storeContext.connectionRunner().autocommit("reading streams and children", layoutRegistry::layout);
+    }
+
     private Layout readLayout(ServerInfo serverInfo) {
         try {
-            return storeContext.connectionRunner().autocommit("reading streams and children", layoutRegistry::layout);
+            return readLayout();
         } catch (FanoutException e) {
             throw MissingPrivilegeErrors.toStartFailure(storeContext, serverInfo.role(), e);
         }

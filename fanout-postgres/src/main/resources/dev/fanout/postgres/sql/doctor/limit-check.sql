@@ -2,5 +2,4 @@
 -- Parameters: none. The caller replaces ${millis}: the doctor prepares no statement, because a transaction pooler may not support that.
 -- Reads: nothing · Locks: nothing
 select pg_catalog.set_config('statement_timeout', '${millis}', true),
-       pg_catalog.set_config('synchronous_commit', 'local', true),
        pg_catalog.set_config('jit', 'off', true)

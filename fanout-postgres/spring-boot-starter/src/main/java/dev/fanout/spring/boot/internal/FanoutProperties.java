@@ -192,8 +192,10 @@ public record FanoutProperties(
      *
      * @param late Age of the oldest waiting event at which a lag counts as a burst.
      * @param stuck Time for which such a lag may fail to shrink before it counts as stuck.
+     * @param retentionUsed Share of a stream's retention from which an unread event is reported.
      */
     public record Lag(
             @DefaultValue("30s") Duration late,
-            @DefaultValue("1m") Duration stuck) {}
+            @DefaultValue("1m") Duration stuck,
+            @DefaultValue("0.8") double retentionUsed) {}
 }

@@ -104,6 +104,7 @@ public final class PropertyMapping {
         return new Target<>(LagLimits.defaults())
                 .set("lag.late", from.lag().late(), LagLimits::late)
                 .set("lag.stuck", from.lag().stuck(), LagLimits::stuck)
+                .set("lag.retention-used", from.lag().retentionUsed(), LagLimits::retentionUsed)
                 .get();
     }
 

@@ -47,7 +47,9 @@ class FanoutPropertiesTest {
         Object standard = getter.invoke(lag ? LagLimits.defaults() : Settings.defaults());
         Object changed = standard instanceof Duration time
                 ? time.plusMillis(7)
-                : standard instanceof Number number ? number.longValue() + 7 : "NEVER";
+                : standard instanceof Double
+                        ? "0.5"
+                        : standard instanceof Number number ? number.longValue() + 7 : "NEVER";
         String key = (lag ? "fanout.lag." : "fanout.") + DataObjectPropertyName.toDashedForm(wither.getName());
 
         assertThat(getter.invoke(mapped(lag, bind()))).isEqualTo(standard);

@@ -62,6 +62,8 @@ class DoctorTest {
                 .set("autovacuum_naptime", "1d")
                 .set("max_prepared_transactions", "2")
                 .set("wal_keep_size", "1GB")
+                .set("fsync", "on")
+                .set("full_page_writes", "on")
                 .start();
         template = server.template(empty -> {
             try (Connection connection = empty.getConnection()) {
@@ -92,7 +94,7 @@ class DoctorTest {
     }
 
     @Test
-    void a_running_engine_has_no_findings_when_idle_loaded_or_paused() {
+    void a_running_engine_has_no_findings_until_a_child_is_paused() {
         try (Fanout<Connection> fanout = Engines.started(database.pool(4), new Diary())) {
             assertThat(doctor.examine()).isEmpty();
             AtomicBoolean running = new AtomicBoolean(true);
@@ -108,7 +110,7 @@ class DoctorTest {
                 assertThat(doctor.examine()).isEmpty();
                 assertThat(doctor(login("runner")).examine()).isEmpty();
                 fanout.children().pause(Engines.CHILD);
-                assertThat(doctor.examine()).isEmpty();
+                only(doctor, Check.STATUS, Severity.WARNING, "search is paused");
             } finally {
                 running.set(false);
                 load.join();
@@ -163,7 +165,9 @@ class DoctorTest {
                         tuple(Check.SCHEMA_VERSION, Severity.UNKNOWN),
                         tuple(Check.CHILD_NOT_RUN, Severity.UNKNOWN),
                         tuple(Check.RETENTION, Severity.UNKNOWN),
-                        tuple(Check.DOCUMENTS, Severity.UNKNOWN));
+                        tuple(Check.DOCUMENTS, Severity.UNKNOWN),
+                        tuple(Check.STATUS, Severity.UNKNOWN),
+                        tuple(Check.FAILOVER, Severity.UNKNOWN));
         findings.forEach(this::apply);
         HikariDataSource pool = new HikariDataSource();
         pool.setDataSource(source);
@@ -202,6 +206,8 @@ class DoctorTest {
         try (TcpProxy replication = TcpProxy.inFrontOf(database.jdbcUrl());
                 EmbeddedPostgres standby = EmbeddedPostgres.builder()
                         .set("max_prepared_transactions", "2")
+                        .set("fsync", "on")
+                        .set("full_page_writes", "on")
                         .standbyOf(replication.port())
                         .start()) {
             TestDatabase copy = standby.database(database.name());
@@ -213,7 +219,15 @@ class DoctorTest {
                             tuple(Check.NOTIFY, Severity.UNKNOWN),
                             tuple(Check.LONG_TRANSACTION, Severity.UNKNOWN),
                             tuple(Check.VACUUM, Severity.UNKNOWN),
-                            tuple(Check.CHILD_NOT_RUN, Severity.UNKNOWN));
+                            tuple(Check.CHILD_NOT_RUN, Severity.UNKNOWN),
+                            tuple(Check.RETENTION, Severity.UNKNOWN),
+                            tuple(Check.STATUS, Severity.UNKNOWN));
+            await().atMost(Engines.PATIENCE)
+                    .until(() -> database.number("select count(*) from pg_stat_replication") == 1);
+            only(doctor(login("runner")), Check.DURABILITY, Severity.WARNING, "Every standby is asynchronous");
+        } finally {
+            await().atMost(Engines.PATIENCE)
+                    .until(() -> database.number("select count(*) from pg_stat_replication") == 0);
         }
     }
 
@@ -288,9 +302,11 @@ class DoctorTest {
             Engines.append(fanout, "b");
         }
         database.execute("select setval('fanout.event_seq_seq', 1), setval('fanout.outbox_lane_0', 1)");
-        only(doctor(login("runner")), Check.SEQUENCES, Severity.ERROR, "event_seq_seq, outbox_lane_0");
-        assertRemedied(doctor, Check.SEQUENCES, Severity.ERROR, "event_seq_seq, outbox_lane_0");
-        assertRemedied(doctor(login("runner")), Check.SEQUENCES, Severity.UNKNOWN, "event_seq_seq");
+        assertThat(doctor(login("runner")).examine(List.of())).isEqualTo(doctor.examine(List.of()));
+        apply(only(doctor.examine(List.of()), Check.SEQUENCES, Severity.ERROR, "event_seq_seq, outbox_lane_0"));
+        assertThat(doctor.examine(List.of())).isEmpty();
+        apply(only(doctor(login("runner")).examine(List.of()), Check.SEQUENCES, Severity.UNKNOWN, "event_seq_seq"));
+        assertThat(doctor(login("runner")).examine(List.of())).isEmpty();
     }
 
     @Test
@@ -317,7 +333,12 @@ class DoctorTest {
         Doctor ofOld = Doctor.of(database.dataSource(), "old");
         assertThat(ofOld.examine())
                 .extracting(Finding::check, Finding::severity)
-                .containsExactly(tuple(Check.SEQUENCES, Severity.UNKNOWN), tuple(Check.SCHEMA_VERSION, Severity.ERROR));
+                .containsExactly(
+                        tuple(Check.SEQUENCES, Severity.UNKNOWN),
+                        tuple(Check.SCHEMA_VERSION, Severity.ERROR),
+                        tuple(Check.CHILD_NOT_RUN, Severity.UNKNOWN),
+                        tuple(Check.RETENTION, Severity.UNKNOWN),
+                        tuple(Check.STATUS, Severity.UNKNOWN));
         database.execute(PostgresStore.upgradeScript("old", 7));
         assertThat(ofOld.examine()).isEmpty();
     }
@@ -375,22 +396,28 @@ class DoctorTest {
     @Test
     void a_child_without_a_live_node_is_found() {
         try (Fanout<Connection> fanout = unstarted()) {
-            Finding finding = only(doctor, Check.CHILD_NOT_RUN, Severity.ERROR, "search: no started node");
-            assertThat(finding.remedy()).endsWith("\nfanout detach search");
+            Finding finding = only(
+                    findings(doctor, Check.CHILD_NOT_RUN), Check.CHILD_NOT_RUN, Severity.ERROR, "search has no node");
+            assertThat(finding.remedy()).isEqualTo("Start the application.");
 
             // The row that a killed node leaves.
             database.execute("insert into fanout.node (name, lease_length, children, joined_at, knows_sets)"
                     + " values ('killed', '300 ms', '{search}', now() - interval '1 hour', true)");
-            only(doctor, Check.CHILD_NOT_RUN, Severity.ERROR, "no heartbeat came from killed");
+            assertThat(doctor.examine())
+                    .allMatch(found -> found.severity() == Severity.ERROR)
+                    .anyMatch(found -> found.check() == Check.CHILD_NOT_RUN)
+                    .anyMatch(found -> found.problem().contains("no heartbeat comes from killed"));
 
             fanout.children().detach(Engines.CHILD);
-            assertThat(doctor.examine()).isEmpty();
+            assertThat(findings(doctor, Check.CHILD_NOT_RUN)).isEmpty();
         }
     }
 
     @Test
     void a_node_without_a_relay_is_alive_by_its_heartbeat() {
         unstarted().close();
+        database.execute("insert into fanout.node (name, lease_length, children, looked_at, knows_sets)"
+                + " values ('relay', '1 minute', '{}', array[now() + interval '1 hour'], true)");
         database.execute("insert into fanout.node (name, lease_length, children, joined_at, knows_sets)"
                 + " values ('worker', '1 minute', '{search}', now() - interval '1 hour', true)");
         CompletableFuture<List<Finding>> findings = CompletableFuture.supplyAsync(doctor::examine, Engines.ASIDE);
@@ -411,16 +438,112 @@ class DoctorTest {
             await().atMost(Engines.PATIENCE).until(() -> database.number("select count(*) from fanout.log") == 2);
         }
         database.execute("update fanout.log set committed_at = committed_at - interval '6 days'");
-        Finding finding = only(doctor, Check.RETENTION, Severity.WARNING, "keeps records for 7 d");
+        Finding finding =
+                only(findings(doctor, Check.RETENTION), Check.RETENTION, Severity.WARNING, "keeps events for 7d");
         assertThat(finding.remedy()).endsWith("\nfanout resume search");
-        assertThat(doctor.retentionUsed(0.9).examine()).isEmpty();
+        assertThat(findings(doctor.retentionUsed(0.9), Check.RETENTION)).isEmpty();
 
         database.execute("update fanout.attachment set delay = '143 hours'");
-        assertThat(doctor.examine()).as("behind by little more than its delay").isEmpty();
+        assertThat(findings(doctor, Check.RETENTION))
+                .as("behind by little more than its delay")
+                .isEmpty();
 
         database.execute("delete from fanout.log where position = 0");
-        assertThat(only(doctor, Check.RETENTION, Severity.ERROR, "has lost").remedy())
+        assertThat(only(findings(doctor, Check.RETENTION), Check.RETENTION, Severity.ERROR, "has lost")
+                        .remedy())
                 .endsWith("\nfanout rebuild search");
+
+        database.execute("update fanout.attachment set delay = '0'");
+        try (Fanout<Connection> fanout = unstarted()) {
+            fanout.children().resume(Engines.CHILD);
+            fanout.start();
+            await().atMost(Engines.PATIENCE)
+                    .until(() -> database.number("select sum(position) from fanout.progress") == 2);
+        }
+        database.execute(
+                "alter role appender in database " + database.name() + " set default_transaction_read_only = on");
+        only(
+                findings(doctor(login("appender")), Check.RETENTION),
+                Check.RETENTION,
+                Severity.ERROR,
+                "retention removed 1 event");
+    }
+
+    @Test
+    void a_full_queue_instance_that_retention_has_overtaken_is_an_error() {
+        try (Fanout<Connection> fanout = Engines.on(database.pool(4))
+                .child("work", child -> child.of(Engines.STREAM).queue())
+                .build()) {
+            fanout.queue("work").register(InstanceSpec.of("full").depthLimit(1).fromBeginning());
+            fanout.start();
+            await().atMost(Engines.PATIENCE).until(() -> {
+                Engines.append(fanout, "a");
+                return database.number(
+                                "select count(*) from fanout.queue_behind b, fanout.progress p where b.state = 'SATURATED' and p.position > b.position + 1")
+                        > 0;
+            });
+        }
+        database.execute("update fanout.log set committed_at = committed_at - interval '1 day'");
+        assertThat(findings(doctor, Check.RETENTION)).isEmpty();
+        database.execute("delete from fanout.log where position <= (select position from fanout.queue_behind)");
+        only(findings(doctor, Check.RETENTION), Check.RETENTION, Severity.ERROR, "an instance of work");
+    }
+
+    @Test
+    void unsafe_settings_of_a_database_a_role_or_a_table_are_found_and_remedied() {
+        String inDatabase = " in database " + database.name() + " set ";
+        database.execute("alter role " + ROLE + inDatabase + "synchronous_commit = off");
+        database.execute("alter role appender" + inDatabase + "synchronous_commit = false");
+        for (String setting : List.of(
+                "synchronous_commit = off",
+                "session_replication_role = replica",
+                "array_nulls = off",
+                "lock_timeout = 900",
+                "search_path = public, pg_catalog")) {
+            database.execute("alter role runner" + inDatabase + setting);
+        }
+        database.execute("alter database " + database.name() + " set zero_damaged_pages = on");
+        database.execute(
+                "alter table fanout.outbox set unlogged; alter sequence fanout.outbox_lane_3 set unlogged; alter table fanout.erasure disable trigger erase_timers");
+        Doctor asRunner = doctor(login("runner"));
+
+        List<Finding> findings = asRunner.examine(List.of());
+
+        assertThat(findings)
+                .map(found -> found.severity() + " " + found.problem().replaceFirst("( in database|, so ).*", ""))
+                .containsExactlyInAnyOrder(
+                        "WARNING synchronous_commit is false for role appender",
+                        "WARNING synchronous_commit is off for role runner",
+                        "WARNING zero_damaged_pages is on for database " + database.name(),
+                        "WARNING Table fanout.outbox is unlogged",
+                        "WARNING Sequence fanout.outbox_lane_3 is unlogged",
+                        "ERROR array_nulls is off for role runner",
+                        "WARNING lock_timeout is 900ms for role runner",
+                        "WARNING search_path is public, pg_catalog for role runner",
+                        "ERROR session_replication_role is replica for role runner",
+                        "ERROR Trigger erase_timers of table erasure is disabled");
+        findings.forEach(this::apply);
+        assertThat(asRunner.examine(List.of())).isEmpty();
+    }
+
+    @Test
+    void a_setting_in_the_url_is_found() {
+        PGSimpleDataSource source = source(database.jdbcUrl());
+        source.setOptions("-c synchronous_commit=off");
+        only(doctor(source), Check.DURABILITY, Severity.WARNING, "off for this connection");
+    }
+
+    @Test
+    void the_audit_is_recommended_where_a_failover_cannot_be_detected() {
+        database.execute("create function public.aurora_version() returns text return '16'");
+        assertThat(only(doctor, Check.FAILOVER, Severity.WARNING, "Aurora").remedy())
+                .contains("audit");
+
+        database.execute(
+                "drop function public.aurora_version; alter function fanout.wal_timeline owner to runner; revoke execute on function pg_current_wal_lsn from public");
+        assertThat(only(doctor, Check.FAILOVER, Severity.WARNING, "cannot detect a failover")
+                        .remedy())
+                .contains("audit", "fanout restored");
     }
 
     @Test
@@ -488,8 +611,10 @@ class DoctorTest {
     }
 
     private void assertRemedied(Doctor examining, Check check, Severity severity, String problem) {
-        apply(only(examining, check, severity, problem));
-        await().atMost(Engines.PATIENCE).pollDelay(Duration.ZERO).until(examining::examine, List::isEmpty);
+        apply(only(examining.examine(List.of()), check, severity, problem));
+        await().atMost(Engines.PATIENCE)
+                .pollDelay(Duration.ZERO)
+                .until(() -> examining.examine(List.of()), List::isEmpty);
     }
 
     /** Runs the statements that follow the remedy's first line. */
@@ -498,7 +623,16 @@ class DoctorTest {
     }
 
     private static Finding only(Doctor examining, Check check, Severity severity, String problem) {
-        List<Finding> findings = examining.examine();
+        return only(examining.examine(), check, severity, problem);
+    }
+
+    private static List<Finding> findings(Doctor examining, Check check) {
+        return examining.examine().stream()
+                .filter(finding -> finding.check() == check)
+                .toList();
+    }
+
+    private static Finding only(List<Finding> findings, Check check, Severity severity, String problem) {
         assertThat(findings).singleElement().satisfies(finding -> {
             assertThat(finding.check()).isEqualTo(check);
             assertThat(finding.severity()).isEqualTo(severity);
