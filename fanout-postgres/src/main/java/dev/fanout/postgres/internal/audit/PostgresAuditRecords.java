@@ -50,13 +50,13 @@ public final class PostgresAuditRecords implements AuditRecords {
 
     @Override
     public List<EntityState> entities(Scope scope, long after, int limit) {
-        return query(
-                "audit/page-entities", to -> bind(to, scope, true).add(after).add(limit), this::states);
+        return states(
+                "audit/page-entities", to -> bind(to, scope, true).add(after).add(limit));
     }
 
     @Override
     public List<EntityState> entities(Scope scope, List<EntityRef> entities, boolean withEvents) {
-        return query("audit/read-entities", to -> bind(bind(to, scope, withEvents), entities), this::states);
+        return states("audit/read-entities", to -> bind(bind(to, scope, withEvents), entities));
     }
 
     private static Parameters bind(Parameters to, Scope scope, boolean withEvents) throws SQLException {
@@ -74,6 +74,10 @@ public final class PostgresAuditRecords implements AuditRecords {
 
     private static <E> String[] texts(Collection<E> items, Function<E, @Nullable String> text) {
         return items.stream().map(text).toArray(String[]::new);
+    }
+
+    private List<EntityState> states(String name, Arguments arguments) {
+        return query(arguments, this::states, "jdbc/plan-by-index", "audit/plan-without-cache", name);
     }
 
     private List<EntityState> states(ResultSet rows) throws SQLException {
@@ -249,10 +253,16 @@ public final class PostgresAuditRecords implements AuditRecords {
     }
 
     private <R> R query(String name, Arguments arguments, MultiResults.Reader<R> reader) {
+        return query(arguments, reader, "jdbc/plan-by-index", name);
+    }
+
+    /** Runs statements in one round trip, and reads the rows of the last. */
+    private <R> R query(Arguments arguments, MultiResults.Reader<R> reader, String... names) {
         return storeContext.connectionRunner().autocommit("reading the data of an audit", connection -> {
-            try (PreparedStatement statement = prepare(connection, "jdbc/plan-by-index", name)) {
+            try (PreparedStatement statement = prepare(connection, names)) {
                 arguments.addTo(Parameters.of(statement));
-                return reader.of(MultiResults.of(statement).skip(1).rows());
+                return reader.of(
+                        MultiResults.of(statement).skip(names.length - 1).rows());
             }
         });
     }
