@@ -25,6 +25,7 @@ import java.util.regex.MatchResult;
 /**
  * Measures the audit of a table against a query: the speed of a pass without a budget, and what the default budget adds to the
  * delivery latency. {@code -Dbench.audit.sizes=100000,1000000} replaces the sizes of the group {@code documents}.
+ * {@code -Dbench.audit=pass,documents,latency} adds the audit of a child of documents, which needs a backfill.
  */
 final class AuditFigure implements Figure {
 
@@ -44,39 +45,60 @@ final class AuditFigure implements Figure {
                 ? bench.form().documents().sizes()
                 : Arrays.stream(property.split(",")).map(Integer::valueOf).toList();
         bench.figures().remark("the passes run under " + HEAP);
+        for (String part : System.getProperty("bench.audit", "pass,latency").split(",", -1)) {
+            switch (part) {
+                case "pass", "documents" -> passes(bench, part, sizes);
+                case "latency" -> {
+                    try (TestDatabase database = bench.server().createDatabase()) {
+                        fill(database, sizes.get(0));
+                        latency(bench, database, sizes.get(0));
+                    }
+                }
+                default ->
+                    throw new IllegalArgumentException(
+                            "bench.audit has the part '" + part + "'; use pass, documents or latency");
+            }
+        }
+    }
+
+    private static void fill(TestDatabase database, int size) {
+        database.execute(Sql.named("documents-create-tables"));
+        database.execute(Sql.named("documents-insert-brand"), 1, 1, size);
+        database.execute(Sql.named("audit-create-copy"));
+        database.execute(Sql.named("vacuum-analyze"));
+        database.execute(Sql.named("checkpoint"));
+    }
+
+    private static void passes(Bench bench, String part, List<Integer> sizes) {
         double firstRate = 0;
         for (int size : sizes) {
             try (TestDatabase database = bench.server().createDatabase()) {
-                database.execute(Sql.named("documents-create-tables"));
-                database.execute(Sql.named("documents-insert-brand"), 1, 1, size);
-                database.execute(Sql.named("audit-create-copy"));
-                database.execute(Sql.named("vacuum-analyze"));
-                database.execute(Sql.named("checkpoint"));
-                double rate = passes(bench, database, size);
+                fill(database, size);
+                double rate = passes(bench, part, database, size);
                 if (firstRate == 0) {
                     firstRate = rate;
-                    latency(bench, database, size);
                 } else {
-                    bench.figures().add("audit.pass." + Form.sizeName(size) + ".flat", rate / firstRate, "x");
+                    bench.figures().add("audit." + part + "." + Form.sizeName(size) + ".flat", rate / firstRate, "x");
                 }
             }
         }
     }
 
     /** Returns the entries per second. */
-    private static double passes(Bench bench, TestDatabase database, int entries) {
+    private static double passes(Bench bench, String part, TestDatabase database, int entries) {
         try (ChildJvm process = ChildJvm.running(SmallAuditor.class)
                 .options(HEAP, "-XX:+ExitOnOutOfMemoryError", "-XX:TieredStopAtLevel=4")
                 .arguments(database.jdbcUrl(), database.user(), database.password())
                 .arguments(
                         Integer.toString(entries),
-                        Integer.toString(bench.form().documents().backfills()))
+                        Integer.toString(bench.form().documents().backfills()),
+                        Boolean.toString(part.equals("documents")))
                 .start()) {
             MatchResult end = process.awaitLine("^audited (\\d+) (\\d+)$", Duration.ofMinutes(30));
             process.awaitExit(Duration.ofMinutes(1));
             double pass = Long.parseLong(end.group(1)) / 1e9;
             double loop = Long.parseLong(end.group(2)) / 1e9;
-            String name = "audit.pass." + Form.sizeName(entries);
+            String name = "audit." + part + "." + Form.sizeName(entries);
             bench.figures().add(name + ".ratio", loop / pass, "x");
             bench.figures().add(name + ".rate", entries / pass, "entries/s");
             bench.figures().add(name + ".loop", entries / loop, "entries/s");
