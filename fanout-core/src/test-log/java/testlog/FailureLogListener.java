@@ -7,13 +7,17 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.Charset;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 
 /**
- * Prints the log and the stack trace of a failed test, while Surefire sends all other output to files. The parent pom
+ * Prints the cause, log and stack trace of a failed test, while Surefire sends all other output to files. The parent pom
  * adds this listener to the tests of every module. It is outside {@code dev.fanout}, which the architecture tests scan.
  */
 public final class FailureLogListener implements TestExecutionListener {
@@ -23,6 +27,8 @@ public final class FailureLogListener implements TestExecutionListener {
     /** Surefire redirects {@code System.err}, but copies the process's own error stream to the console. */
     private static final PrintStream CONSOLE =
             new PrintStream(new FileOutputStream(FileDescriptor.err), true, Charset.defaultCharset());
+
+    private static final Pattern LINE = Pattern.compile(".{1,200}");
 
     private static final RingBuffer RECENT = new RingBuffer();
     private static boolean recording;
@@ -41,11 +47,31 @@ public final class FailureLogListener implements TestExecutionListener {
     public void executionFinished(TestIdentifier test, TestExecutionResult result) {
         Long start = starts.remove(test);
         if (start != null && result.getStatus() == TestExecutionResult.Status.FAILED) {
-            CONSOLE.println("FAILED: " + test.getUniqueId());
+            // One write, so that the output of other modules cannot separate the cause from the test's name.
+            CONSOLE.println("FAILED: " + test.getUniqueId()
+                    + result.getThrowable().map(FailureLogListener::summary).orElse(""));
             CONSOLE.println("Its log ends as follows. The whole log is in target/surefire-reports.");
             CONSOLE.println(RECENT.since(start));
             result.getThrowable().ifPresent(failure -> failure.printStackTrace(CONSOLE));
         }
+    }
+
+    /** Returns the exception and its root cause in at most 12 lines, for readers who see only an excerpt. */
+    private static String summary(Throwable failure) {
+        return wrapped(failure.toString())
+                + Stream.iterate(failure.getCause(), Objects::nonNull, Throwable::getCause)
+                        .limit(100) // causes can form a cycle
+                        .reduce((outer, inner) -> inner)
+                        .map(root -> wrapped("Root cause: " + root))
+                        .orElse("");
+    }
+
+    private static String wrapped(String message) {
+        return LINE.matcher(message.replaceAll("\\s+", " "))
+                .results()
+                .limit(6)
+                .map(line -> "\n    " + line.group())
+                .collect(Collectors.joining());
     }
 
     /** Runs with the first test, because Surefire may replace the streams after it has created the listeners. */
