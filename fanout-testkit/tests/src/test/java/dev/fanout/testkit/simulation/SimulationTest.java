@@ -44,8 +44,8 @@ class SimulationTest {
 
     private static final long SEEDS = 200;
 
-    /** Enough seeds to require that every kind of fault occurs regularly. */
-    private static final long LONG_SEEDS = 2_000;
+    /** The seeds after the default build's. They are enough to require that every kind of fault occurs regularly. */
+    private static final long LONG_SEEDS = 2_000 - SEEDS;
 
     /** After so many it says how far it is. */
     private static final long STRETCH = 5_000;
@@ -66,7 +66,7 @@ class SimulationTest {
     @DisabledIfSystemProperty(named = "fanout.seed", matches = ".+")
     @DisabledIfSystemProperty(named = "fanout.seeds", matches = ".+")
     void every_invariant_holds_for_a_campaign_that_contains_every_fault() {
-        runSeeds(Long.getLong("fanout.first", 0), LONG_SEEDS);
+        runSeeds(Long.getLong("fanout.first", SEEDS), LONG_SEEDS);
     }
 
     private static void runSeeds(long first, long count) {

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation.broken;
 
+import dev.fanout.testkit.simulation.Options;
+import dev.fanout.testkit.simulation.Use;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Mutants that each remove the safeguard of one central invariant by replacing a piece of source text. Where the store
  * enforces the invariant, the mutant changes the memory store, which stands in for PostgreSQL.
@@ -48,18 +52,21 @@ enum BrokenEngine {
             "a child reads the new partitions before it has finished the sealed ones",
             "dev.fanout.internal.engine.LocalCursors",
             "if (child.isWaiting())",
-            "if (child.isWaiting() && child.partition().partition() == child.reading().end())"),
+            "if (child.isWaiting() && child.partition().partition() == child.reading().end())",
+            Use.REPARTITIONS),
 
     USED_PERMITS_RETURNED(
             "a process gets its used permits back",
             "dev.fanout.internal.ratelimit.TokenBucket",
             "add(taken - used)",
-            "add(taken)"),
+            "add(taken)",
+            Use.RATE_LIMITS),
     STALENESS_IGNORES_UPSTREAM(
             "a subscription's staleness leaves out the events that are not yet published",
             "dev.fanout.internal.subscription.StreamReader",
             "watermark.get()",
-            "begun"),
+            "begun",
+            Use.SUBSCRIPTIONS),
     NO_FENCE(
             "the store accepts a write with a stale lease token",
             "dev.fanout.testkit.memory.LeaseTable",
@@ -82,18 +89,21 @@ enum BrokenEngine {
             "a timer of a deleted entity fires after its id was reopened",
             "dev.fanout.testkit.memory.MemoryTimers",
             " || deletedSince",
-            ""),
+            "",
+            Use.TIMERS),
     DELAY_SHORTENED_EARLY(
             "a release shortens a delay while a live node declares the longer one",
             "dev.fanout.internal.cluster.DelayRollout",
             "if (proposals.contains(Optional.<Duration>empty()))",
-            "if (false)"),
+            "if (false)",
+            Use.DELAY_ROLLOUTS),
 
     WIDER_FILTER_IGNORED(
             "a node passes an event that the filter of another live node accepts",
             "dev.fanout.internal.cluster.FilterRollout",
             "leaveTo(other, type);",
-            "if (type != null) return true;"),
+            "if (type != null) return true;",
+            Use.FILTER_ROLLOUTS),
 
     LOSS_UNCOUNTED(
             "records that were removed before their delivery are not counted as lost",
@@ -105,7 +115,8 @@ enum BrokenEngine {
             "a schedule retries an event that the projection rejected on its redelivery",
             "dev.fanout.internal.cursor.ParkedRedelivery",
             "!FailureVerdict.isPermanent(cause)",
-            "true"),
+            "true",
+            Use.RETRY_SCHEDULES),
     ITEM_FAILURE_HIDDEN(
             "a consumer does not store a failure that it does not count",
             "dev.fanout.internal.consumer.ConsumerWorker",
@@ -115,42 +126,58 @@ enum BrokenEngine {
             "a queue delivers an entity's later event while an earlier one is in retry backoff",
             "dev.fanout.testkit.memory.ClaimTable",
             "putBehind(instanceNo, now);",
-            ""),
+            "",
+            Use.QUEUES),
 
     NEWEST_EVENT_PRUNED(
             "the policy latest prunes an event that nothing supersedes",
             "dev.fanout.testkit.memory.PolicyPruning",
             "inPrefix = rule.latest().isEmpty();",
-            "inPrefix = true;"),
+            "inPrefix = true;",
+            Use.HISTORY_POLICIES),
 
     TOMBSTONE_FILTERED(
             "a filter keeps an erasure's tombstone from a child that holds the entity",
             "dev.fanout.internal.delivery.ChildFilterRunner",
             "tombstoneRouter.bypassesFilter(record, filter)",
-            "false"),
+            "false",
+            Use.ERASURES),
 
     CHANGES_RESOLVED_WITHOUT_LEASE(
             "a node resolves changes of documents after its lease has expired",
             "dev.fanout.internal.engine.DocumentChangeWorker",
             "context.leaseGuard().holds(lease)",
-            "true"),
+            "true",
+            Use.DOCUMENT_CHANGES),
 
     REBUILD_AHEAD_OF_CURSOR(
             "a rebuild replays events that the cursor has yet to deliver",
             "dev.fanout.internal.rebuild.ResumableHistoryLogAdapter",
             "!backfillCutoff.has(record)",
-            "true");
+            "true",
+            Use.REBUILDS);
 
     private final String fault;
     private final String className;
     private final String original;
     private final String replacement;
+    private final @Nullable Use feature;
 
     BrokenEngine(String fault, String className, String original, String replacement) {
+        this(fault, className, original, replacement, null);
+    }
+
+    BrokenEngine(String fault, String className, String original, String replacement, @Nullable Use feature) {
         this.fault = fault;
         this.className = className;
         this.original = original;
         this.replacement = replacement;
+        this.feature = feature;
+    }
+
+    /** Returns whether the seed leaves out the feature that this mutant breaks. */
+    boolean isUnusedBy(long seed) {
+        return feature != null && !Options.drawn(seed).uses().contains(feature);
     }
 
     Change change() {

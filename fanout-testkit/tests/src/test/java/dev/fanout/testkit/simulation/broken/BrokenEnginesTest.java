@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
@@ -20,7 +21,7 @@ class BrokenEnginesTest {
 
     private static final Logger LOG = LoggerFactory.getLogger(BrokenEnginesTest.class);
 
-    /** The search stops at the first seed that detects the mutant, usually one of the first few dozen. */
+    /** The search begins with the seeds that use the mutated feature, and stops at the first that detects the mutant. */
     private static final long SEEDS = 500;
 
     @ParameterizedTest
@@ -45,6 +46,8 @@ class BrokenEnginesTest {
         LongFunction<Optional<String>> mutant = load(Recompiled.with(change));
 
         long seed = LongStream.range(0, SEEDS)
+                .boxed()
+                .sorted(Comparator.comparing(engine::isUnusedBy))
                 .filter(candidate -> mutant.apply(candidate).isPresent())
                 .findFirst()
                 .orElseThrow(() -> new AssertionError("none of " + SEEDS + " seeds detects that " + change.sentence()));
