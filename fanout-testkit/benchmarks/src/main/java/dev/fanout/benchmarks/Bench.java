@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.benchmarks;
 
+import dev.fanout.Codec;
+import dev.fanout.Settings;
 import dev.fanout.benchmarks.Ways.Address;
+import dev.fanout.postgres.PostgresStore;
+import dev.fanout.spi.Declaration;
 import dev.fanout.testkit.DatabaseTemplate;
 import dev.fanout.testkit.EmbeddedPostgres;
 import dev.fanout.testkit.TestDatabase;
@@ -34,12 +38,20 @@ final class Bench implements AutoCloseable {
     private final Figures figures;
     private final Map<Contender, DatabaseTemplate> templates = new HashMap<>();
     private final List<Contender> peers;
+    private final DatabaseTemplate migrated;
 
     private Bench(EmbeddedPostgres server, Form form, Figures figures, List<Contender> peers) {
         this.server = server;
         this.peers = peers;
         this.form = form;
         this.figures = figures;
+        this.migrated = server.template(Bench::migrate);
+    }
+
+    private static void migrate(DataSource source) {
+        try (PostgresStore store = PostgresStore.of(source)) {
+            store.open(new Declaration(List.of(), List.of(), Codec.defaultCodec(), Settings.defaults()));
+        }
     }
 
     /** Starts a server. But for durability and what its log looks like, its settings are PostgreSQL's defaults. */
@@ -58,6 +70,11 @@ final class Bench implements AutoCloseable {
 
     EmbeddedPostgres server() {
         return server;
+    }
+
+    /** Returns a new database with the library's schema and no streams. */
+    TestDatabase migratedDatabase() {
+        return migrated.newDatabase();
     }
 
     Form form() {

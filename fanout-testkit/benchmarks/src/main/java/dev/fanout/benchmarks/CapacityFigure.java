@@ -68,7 +68,7 @@ final class CapacityFigure implements Figure {
 
     private static Result run(Bench bench, Workload workload, Duration appending) {
         LongAdder applied = new LongAdder();
-        try (TestDatabase database = bench.server().createDatabase();
+        try (TestDatabase database = bench.migratedDatabase();
                 HikariDataSource pool = Connections.pool(Address.of(database));
                 Fanout<Connection> fanout = engine(pool, workload, applied)) {
             fanout.start();

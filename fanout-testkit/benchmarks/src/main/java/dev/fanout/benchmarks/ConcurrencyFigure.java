@@ -59,7 +59,7 @@ final class ConcurrencyFigure implements Figure {
     /** From the first call to the last durable acknowledgement: how soon events come is another figure's business. */
     private static double rate(Bench bench, int events, Runnable call) throws SQLException {
         AtomicLong begun = new AtomicLong();
-        try (TestDatabase database = bench.server().createDatabase();
+        try (TestDatabase database = bench.migratedDatabase();
                 Family family = Family.start(
                         database,
                         Map.of(

@@ -24,8 +24,8 @@ final class DelayFigure implements Figure {
     public void measure(Bench bench) throws SQLException {
         String property = System.getProperty("bench.delayed", "");
         int pending = property.isBlank() ? bench.form().children().delayed() : Integer.parseInt(property);
-        try (TestDatabase full = bench.server().createDatabase();
-                TestDatabase empty = bench.server().createDatabase()) {
+        try (TestDatabase full = bench.migratedDatabase();
+                TestDatabase empty = bench.migratedDatabase()) {
             fill(full, pending);
             fill(empty, 1);
             // Both start together, so that the same periodic work falls into the counted time.

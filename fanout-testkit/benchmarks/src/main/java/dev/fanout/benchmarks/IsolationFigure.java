@@ -51,7 +51,7 @@ final class IsolationFigure implements Figure {
                 bench.form().warmUpSamples(), bench.form().children().samples(), PAUSE);
         Map<String, Long> applied = new ConcurrentHashMap<>();
         AtomicBoolean misbehave = new AtomicBoolean();
-        try (TestDatabase database = bench.server().createDatabase();
+        try (TestDatabase database = bench.migratedDatabase();
                 Family family = Family.start(
                         database,
                         Map.of(

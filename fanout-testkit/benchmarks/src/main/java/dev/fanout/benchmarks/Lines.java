@@ -21,7 +21,7 @@ final class Lines implements AutoCloseable {
 
     private Lines(Bench bench, int inFlight) throws SQLException {
         this.instances = bench.form().queues().instances();
-        this.database = bench.server().createDatabase();
+        this.database = bench.migratedDatabase();
         this.family = Family.start(database, Map.of(NAME, child -> child.queue()));
         Queue queue = family.fanout().queue(NAME);
         queue.register(IntStream.range(0, instances)

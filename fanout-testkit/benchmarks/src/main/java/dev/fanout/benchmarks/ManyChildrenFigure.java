@@ -48,7 +48,7 @@ final class ManyChildrenFigure implements Figure {
 
     private static Result run(Bench bench, int children) throws SQLException {
         int events = bench.form().children().events();
-        try (TestDatabase database = bench.server().createDatabase()) {
+        try (TestDatabase database = bench.migratedDatabase()) {
             Family.publish(database, events);
             try (Family family = Family.start(database, named(children))) {
                 Bench.await("children that catch up", () -> family.delivered() >= (long) events * children);

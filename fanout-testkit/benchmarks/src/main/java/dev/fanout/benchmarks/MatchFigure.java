@@ -46,7 +46,7 @@ final class MatchFigure implements Figure {
 
     private static double run(Bench bench, int instances) throws SQLException {
         int events = bench.form().children().events();
-        try (TestDatabase database = bench.server().createDatabase();
+        try (TestDatabase database = bench.migratedDatabase();
                 Family family = Family.start(database, Map.of(QUEUE, ChildSpec::queue))) {
             family.register(
                     QUEUE,

@@ -76,7 +76,7 @@ final class RebuildFigure implements Figure {
     public void measure(Bench bench) throws SQLException {
         int events = bench.form().snapshot();
         Nothing nothing = new Nothing();
-        try (TestDatabase database = bench.server().createDatabase()) {
+        try (TestDatabase database = bench.migratedDatabase()) {
             try (HikariDataSource pool = Connections.pool(Address.of(database));
                     Fanout<Connection> fanout = engine(pool, nothing)) {
                 fanout.start();

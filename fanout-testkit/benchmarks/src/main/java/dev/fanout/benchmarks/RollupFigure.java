@@ -47,7 +47,7 @@ final class RollupFigure implements Figure {
     private static double rate(Bench bench, TransactionalProjection<Connection> projection) throws SQLException {
         int events = bench.form().drain();
         Timed timed = new Timed(projection);
-        try (TestDatabase database = bench.server().createDatabase()) {
+        try (TestDatabase database = bench.migratedDatabase()) {
             database.execute(Sql.named("create-hot"));
             Family.publish(database, PARTITIONS, events);
             try (Family family = Family.start(

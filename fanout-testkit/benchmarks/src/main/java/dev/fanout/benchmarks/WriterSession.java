@@ -53,7 +53,7 @@ final class WriterSession implements AutoCloseable {
     private final Transaction transaction;
 
     WriterSession(Bench bench, Kind kind) throws SQLException {
-        database = bench.server().createDatabase();
+        database = bench.migratedDatabase();
         family = Family.idle(database, Map.of());
         database.execute(Sql.named("hand-create-tables"));
         pool = Connections.pool(Address.of(database));
