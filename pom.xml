@@ -40,12 +40,13 @@
     <module>fanout-core/micrometer</module>
     <module>fanout-postgres/documents</module>
     <module>fanout-postgres/console</module>
+    <!-- Before the command line, whose tests then occupy the second thread while the sinks wait for the starter. -->
+    <module>fanout-postgres/spring-boot-starter</module>
     <module>fanout-postgres/cli</module>
     <module>fanout-core/sinks/kafka</module>
     <module>fanout-core/sinks/opensearch</module>
     <module>fanout-core/sinks/rabbitmq</module>
     <module>fanout-core/sinks/redis</module>
-    <module>fanout-postgres/spring-boot-starter</module>
     <module>fanout-testkit/spring-boot</module>
     <module>docs/examples/dual-write</module>
     <module>docs/examples/jdk-catalog</module>

@@ -19,6 +19,8 @@
     <automatic.module.name>dev.fanout.documents</automatic.module.name>
     <!-- The tests mostly wait. -->
     <forkCount>3</forkCount>
+    <!-- Starts the longest classes early, so that the forks end together. -->
+    <surefire.runOrder>reversealphabetical</surefire.runOrder>
   </properties>
 
   <dependencies>
