@@ -151,7 +151,7 @@ tests:
       - alertname: FanoutNeedsRebuild
         eval_time: 30m
         exp_alerts: &a3
-          - exp_labels: {job: "shop", child: "search", severity: "warning"}
+          - exp_labels: {job: "shop", child: "search", severity: "critical"}
             exp_annotations:
               summary: "search needs a rebuild"
               description: Run fanout status for the cause, then fanout rebuild search.
@@ -167,7 +167,7 @@ tests:
       - alertname: FanoutEventsParked
         eval_time: 30m
         exp_alerts: &a4
-          - exp_labels: {job: "shop", child: "search", severity: "warning"}
+          - exp_labels: {job: "shop", child: "search", severity: "critical"}
             exp_annotations:
               summary: "search has parked events"
               description: Run fanout parked list search. Fix the cause, then requeue or discard them.
@@ -204,6 +204,25 @@ tests:
               summary: "fanout reports a problem"
               description: Run fanout status for the cause and the remedy.
       - {alertname: FanoutWarningReported, eval_time: 90m, exp_alerts: *a6}
+
+  - name: the worst severity overrides the gauges for probes
+    interval: 1m
+    input_series:
+      - series: fanout_severity{job="shop", instance="a"}
+        values: 1x29 2x30
+      - series: fanout_problem_errors{job="shop", instance="a"}
+        values: 1x29 0x30
+      - series: fanout_problem_warnings{job="shop", instance="a"}
+        values: 0x29 1x30
+      - series: fanout_needs_rebuild{job="shop", instance="a", child="search"}
+        values: 1x60
+    alert_rule_test:
+      - {alertname: FanoutErrorReported, eval_time: 20m}
+      - {alertname: FanoutNeedsRebuild, eval_time: 20m}
+      - {alertname: FanoutWarningReported, eval_time: 20m, exp_alerts: *a6}
+      - {alertname: FanoutWarningReported, eval_time: 50m}
+      - {alertname: FanoutErrorReported, eval_time: 50m, exp_alerts: *a5}
+      - {alertname: FanoutNeedsRebuild, eval_time: 50m, exp_alerts: *a3}
 
   - name: FanoutStoreDown is quiet when healthy, fires, and stays firing
     interval: 1m
@@ -247,7 +266,7 @@ tests:
       - alertname: FanoutRetentionNear
         eval_time: 30m
         exp_alerts: &a9
-          - exp_labels: {job: "shop", child: "search", severity: "critical"}
+          - exp_labels: {job: "shop", child: "search", severity: "warning"}
             exp_annotations:
               summary: "search is about to lose events to retention"
               description: Run fanout status. Let the child catch up, or raise the stream's retention.
@@ -263,7 +282,7 @@ tests:
       - alertname: FanoutQueueDeadItems
         eval_time: 30m
         exp_alerts: &a10
-          - exp_labels: {job: "shop", child: "search", severity: "warning"}
+          - exp_labels: {job: "shop", child: "search", severity: "critical"}
             exp_annotations:
               summary: "search has 3 dead items"
               description: Run fanout queue depths search. Fix the cause, then requeue or discard them.
@@ -279,7 +298,7 @@ tests:
       - alertname: FanoutQueueFilterFailing
         eval_time: 30m
         exp_alerts: &filter
-          - exp_labels: {job: "shop", child: "search", severity: "warning"}
+          - exp_labels: {job: "shop", child: "search", severity: "critical"}
             exp_annotations:
               summary: "The filter of an instance of search is failing"
               description: Run fanout queue depths search. Fix the filter, then requeue what it parked.

@@ -53,10 +53,11 @@ groups:
           summary: "{{ $labels.child }} lost events"
           description: Run fanout rebuild {{ $labels.child }}, and consider a longer retention.
 
+      # The gauge is also 1 during a rebuild, which is only a warning.
       - alert: FanoutNeedsRebuild
-        expr: max by (job, child) (fanout_needs_rebuild) > 0
+        expr: max by (job, child) (fanout_needs_rebuild) > 0 unless on (job) fanout_severity < 2
         labels:
-          severity: warning
+          severity: critical
         annotations:
           summary: "{{ $labels.child }} needs a rebuild"
           description: Run fanout status for the cause, then fanout rebuild {{ $labels.child }}.
@@ -68,7 +69,7 @@ groups:
           or sum by (job, child) (increase(fanout_deliveries_total{outcome="parked"}[15m])) > 0
           unless on (job, child) max_over_time(fanout_queue_dead_items[15m]) > 0
         labels:
-          severity: warning
+          severity: critical
         annotations:
           summary: "{{ $labels.child }} has parked events"
           description: Run fanout parked list {{ $labels.child }}. Fix the cause, then requeue or discard them.
@@ -100,8 +101,12 @@ groups:
           summary: "The audit {{ $labels.audit }} fails, or no node runs it"
           description: Run fanout audit show {{ $labels.audit }} for the cause. If the audit is obsolete, run fanout audit remove {{ $labels.audit }}.
 
+      # These two cover every kind of problem. The second terms are for releases without fanout_severity.
       - alert: FanoutErrorReported
-        expr: max by (job) (fanout_problem_errors) > 0
+        expr: >-
+          max by (job) (fanout_severity) == 2
+          or max by (job) (fanout_problem_errors) > 0 unless on (job) fanout_severity
+        for: 2m
         labels:
           severity: critical
         annotations:
@@ -109,7 +114,9 @@ groups:
           description: Run fanout status for the cause and the remedy.
 
       - alert: FanoutWarningReported
-        expr: max by (job) (fanout_problem_warnings) > 0
+        expr: >-
+          max by (job) (fanout_severity) == 1
+          or max by (job) (fanout_problem_warnings) > 0 unless on (job) fanout_severity
         for: 15m
         labels:
           severity: warning
@@ -147,7 +154,7 @@ groups:
       - alert: FanoutRetentionNear
         expr: max by (job, child) (fanout_retention_near) > 0
         labels:
-          severity: critical
+          severity: warning
         annotations:
           summary: "{{ $labels.child }} is about to lose events to retention"
           description: Run fanout status. Let the child catch up, or raise the stream's retention.
@@ -155,7 +162,7 @@ groups:
       - alert: FanoutQueueDeadItems
         expr: max by (job, child) (fanout_queue_dead_items) > 0
         labels:
-          severity: warning
+          severity: critical
         annotations:
           summary: "{{ $labels.child }} has {{ $value }} dead items"
           description: Run fanout queue depths {{ $labels.child }}. Fix the cause, then requeue or discard them.
@@ -164,7 +171,7 @@ groups:
         expr: max by (job, child) (fanout_queue_filter_failing) > 0
         for: 5m
         labels:
-          severity: warning
+          severity: critical
         annotations:
           summary: "The filter of an instance of {{ $labels.child }} is failing"
           description: Run fanout queue depths {{ $labels.child }}. Fix the filter, then requeue what it parked.

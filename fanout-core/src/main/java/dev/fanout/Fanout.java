@@ -22,6 +22,8 @@ import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.spi.Appends.Work;
 import dev.fanout.spi.Causes;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.AcceptedLosses;
+import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -454,16 +456,21 @@ public final class Fanout<T> implements AutoCloseable {
     /**
      * Removes a {@linkplain #report reported} problem from the status. Does nothing if there is none.
      *
+     * <p>For {@code lost_records}, {@code needs_rebuild}, {@code store_emptied}, {@code late_start} and
+     * {@code document_child}, it accepts that the child's store is incomplete, until the next loss.
+     * That needs the runner role.
+     *
      * @param kind the problem's kind
      * @param subject the problem's subject
      * @throws StoreUnavailableException if the database is unreachable
      */
     public void resolve(String kind, String subject) {
-        engine.requireOpen()
-                .distances()
-                .resolve(
-                        Causes.storable(Objects.requireNonNull(kind, "kind")),
-                        Causes.storable(Objects.requireNonNull(subject, "subject")));
+        Store<T> store = engine.requireOpen();
+        String name = Causes.storable(Objects.requireNonNull(subject, "subject"));
+        ProblemKind.of(Objects.requireNonNull(kind, "kind"))
+                .ifPresent(
+                        known -> store.extension(AcceptedLosses.class).ifPresent(losses -> losses.accept(known, name)));
+        store.distances().resolve(Causes.storable(kind), name);
     }
 
     /** {@return the read-only API for the stored topology, an entity's deliveries and a stream's latest records} */

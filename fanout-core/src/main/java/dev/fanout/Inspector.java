@@ -4,6 +4,7 @@ package dev.fanout;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -471,5 +472,16 @@ public interface Inspector {
      */
     default List<Status.Problem> problems(Status status) {
         return status.problems();
+    }
+
+    /**
+     * Returns the worst severity among the {@link #problems}. Alert on this: unlike {@link Status#isHealthy()}, it covers
+     * lost events, parked events and dead items.
+     *
+     * @param status a recent result of {@link Fanout#status()} or {@link #observeStatus()}
+     * @return the worst severity; empty if there is no problem
+     */
+    default Optional<Status.Severity> worstSeverity(Status status) {
+        return problems(status).stream().map(Status.Problem::severity).max(Comparator.naturalOrder());
     }
 }

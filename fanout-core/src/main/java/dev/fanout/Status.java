@@ -84,7 +84,8 @@ public record Status(
      * @param discarded the number of parked events that were discarded
      * @param lost the number that were removed from the log before the child read them
      * @param needsRebuild whether the child, in any partition, has missed records since it was attached, may hold
-     *     events lost in a database restore, or failed a drill
+     *     events lost in a database restore, or failed a drill; false once an operator has
+     *     {@linkplain Fanout#resolve accepted} that
      * @param lag the records that are published, due and not yet examined. During a rebuild in place it includes this
      *     partition's share of the remaining history, whose age is that of the rebuild
      * @param apply the time from the last event's publication, or from its due time, to its acknowledgement
@@ -141,7 +142,7 @@ public record Status(
     public enum Severity {
         /** An operator should act, but no data is wrong or undeliverable yet. */
         WARNING,
-        /** Data is wrong or undeliverable. If the problem is a reported one, {@link #isHealthy()} is false. */
+        /** Data is lost, wrong or undeliverable, until it is repaired or an operator accepts it. */
         ERROR
     }
 
@@ -293,8 +294,9 @@ public record Status(
      * has not {@linkplain #deaf() lost its LISTEN connection}. This covers {@linkplain #allChildren() all children}. A
      * child that no live node has been able to run for the length of a lease is stuck, even if no event waits for it.
      *
-     * @return true if nothing is stuck and no {@linkplain #problems() problem} is an error. Parked events, lost records
-     *     and needed rebuilds are reported separately by each {@link Child}
+     * @return true if nothing is stuck and no {@linkplain #problems() problem} is an error
+     *     {@linkplain #probeSeverity for probes}. This ignores parked events, lost records and needed rebuilds, so alert
+     *     on {@link Inspector#worstSeverity} instead
      */
     public boolean isHealthy() {
         return !deaf
@@ -303,6 +305,18 @@ public record Status(
                                 lanes.stream().map(Lane::lag),
                                 allChildren().stream().map(Child::lag))
                         .noneMatch(lag -> lag.state() == State.STUCK);
+    }
+
+    /**
+     * Returns the severity with which a problem counts in {@link #isHealthy()}, in the gauges of reported problems and in
+     * the exit code of {@code fanout status}. It stays the same when a release changes the severity of a kind, so that an
+     * upgrade does not fail a probe. For the application's own kinds, it is the reported severity.
+     *
+     * @param problem one of {@link #problems()}, or of the {@link Inspector#problems} of this status
+     * @return the severity for probes
+     */
+    public Severity probeSeverity(Problem problem) {
+        return problems.contains(problem) ? ProblemKind.healthSeverity(problem) : ProblemKind.probeSeverity(problem);
     }
 
     /** {@return the latency of the most recent events, by stage} */

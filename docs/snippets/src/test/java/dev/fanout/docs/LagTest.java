@@ -61,19 +61,18 @@ class LagTest {
                 await().atMost(Duration.ofMinutes(1)).until(() -> alarms.get("child/search/0") == Status.State.STUCK);
                 // snippet: lag-status
                 Status status = fanout.status();
-                if (!status.isHealthy()) {
-                    status.allChildren().stream()
-                            .filter(child -> child.lag().state() == Status.State.STUCK)
-                            .forEach(child -> report(child.child(), child.lag(), child.failure()));
+                Optional<Status.Severity> worst = fanout.inspect().worstSeverity(status);
+                if (worst.equals(Optional.of(Status.Severity.ERROR))) {
+                    fanout.inspect().problems(status).forEach(this::report);
                 }
                 // end
-                assertThat(reports).containsExactly("search 1 java.lang.IllegalStateException: the index is down");
+                assertThat(reports)
+                        .containsExactly("store_down search java.lang.IllegalStateException: the index is down");
             }
         }
     }
 
-    private void report(String child, Status.Lag lag, Optional<Status.Failure> failure) {
-        reports.add(child + " " + lag.events() + " "
-                + failure.flatMap(last -> last.cause().lines().findFirst()).orElse(""));
+    private void report(Status.Problem problem) {
+        reports.add(problem.kind() + " " + problem.subject() + " " + problem.cause());
     }
 }

@@ -7,6 +7,7 @@ import dev.fanout.Queue;
 import dev.fanout.RateLimits.Limit;
 import dev.fanout.Status;
 import io.micrometer.core.instrument.Counter;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -47,7 +48,7 @@ final class EngineMeters {
     private boolean closed;
     private volatile boolean listenDown;
     private volatile Set<String> throttled = Set.of();
-    private volatile List<Status.Problem> problems = List.of();
+    private volatile List<Status.Severity> reported = List.of();
     private volatile List<Status.Problem> diagnosed = List.of();
 
     EngineMeters(
@@ -80,6 +81,10 @@ final class EngineMeters {
                 "fanout.problem.warnings",
                 "Reported problems that are warnings",
                 () -> problems(Status.Severity.WARNING));
+        group.gauge(
+                "fanout.severity",
+                "The worst problem: 0 for none, 1 for a warning, 2 for an error",
+                this::worstSeverity);
         group.gauge("fanout.no.nodes", "1 if no node is running", () -> diagnosed("no_nodes"));
         group.gauge("fanout.dead.nodes", "Registered nodes without a heartbeat", () -> diagnosed("dead_node"));
     }
@@ -142,7 +147,7 @@ final class EngineMeters {
             Status status, List<Status.Problem> found, List<Queue.Statistics> statistics, List<Limit> limits) {
         if (!closed) {
             listenDown = status.deaf();
-            problems = status.problems();
+            reported = status.problems().stream().map(status::probeSeverity).toList();
             diagnosed = found;
             queues.update(statistics);
             rates.update(limits);
@@ -213,9 +218,17 @@ final class EngineMeters {
         if (!poller.isFresh()) {
             return Double.NaN;
         }
-        return (double) problems.stream()
-                .filter(problem -> problem.severity() == severity)
-                .count();
+        return (double) Collections.frequency(reported, severity);
+    }
+
+    private double worstSeverity() {
+        if (!poller.isFresh()) {
+            return Double.NaN;
+        }
+        return diagnosed.stream()
+                .mapToInt(problem -> problem.severity() == Status.Severity.ERROR ? 2 : 1)
+                .max()
+                .orElse(0);
     }
 
     /** A new generation such as {@code search@2} has the limits of its child. */

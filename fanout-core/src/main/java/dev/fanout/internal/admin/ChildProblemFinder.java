@@ -286,8 +286,13 @@ final class ChildProblemFinder {
                         .map(difference -> "a drill found a difference: " + firstLine(difference))
                         .orElse(
                                 "its store was emptied, the database was restored, or a rebuild was cancelled or forced");
-        return Optional.of((lost > 0 ? ProblemKind.LOST_RECORDS : ProblemKind.NEEDS_REBUILD)
-                .problem(name, name + " needs a rebuild", cause, "Run `fanout rebuild " + name + "`."));
+        ProblemKind kind = lost > 0 ? ProblemKind.LOST_RECORDS : ProblemKind.NEEDS_REBUILD;
+        return Optional.of(kind.problem(
+                name,
+                name + " needs a rebuild",
+                cause,
+                "Run `fanout rebuild " + name + "`, or accept the loss with `fanout resolve " + kind.id() + " " + name
+                        + "`."));
     }
 
     private Optional<Problem> parked(Subject child) {

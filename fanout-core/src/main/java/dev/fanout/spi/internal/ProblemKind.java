@@ -390,6 +390,14 @@ public enum ProblemKind {
         return storedDifferently(report).map(kind -> kind.rule.health).orElse(report.severity());
     }
 
+    /** Returns the severity that probes count for a problem that the inspector found. */
+    public static Severity probeSeverity(Problem found) {
+        return of(found.kind())
+                .filter(NEVER_REPORTED::contains)
+                .map(kind -> kind.rule.health)
+                .orElse(healthSeverity(found));
+    }
+
     private static Optional<ProblemKind> storedDifferently(Problem report) {
         return of(report.kind()).filter(kind -> kind.rule.shown != kind.rule.health && !NEVER_REPORTED.contains(kind));
     }

@@ -25,7 +25,8 @@ final class AuditReport {
     }
 
     static Exit list(Session session, List<Summary> all) {
-        List<Status.Problem> problems = problems(session, all);
+        Status status = session.fanout().status();
+        List<Status.Problem> problems = problems(status, all);
         List<String> lines = table(all);
         problems.stream()
                 .map(problem -> "next: " + session.command("audit show", problem.subject()))
@@ -33,16 +34,17 @@ final class AuditReport {
                 .forEach(lines::add);
         Map<String, Object> json =
                 Json.object("audits", all.stream().map(AuditReport::json).toList());
-        return print(session, json, lines, problems);
+        return print(session, json, lines, status, problems);
     }
 
     static Exit show(Session session, Summary audit, int limit, boolean payloads) {
-        List<Status.Problem> problems = problems(session, List.of(audit));
+        Status status = session.fanout().status();
+        List<Status.Problem> problems = problems(status, List.of(audit));
         List<Finding> findings = session.fanout().audits().findings(audit.name(), limit);
         boolean truncated = audit.findings() > findings.size();
         List<String> lines = new ArrayList<>();
         for (Status.Problem problem : problems) {
-            lines.add(exit(problem) + ": " + problem.subject() + ": "
+            lines.add(Exit.of(problem.severity()) + ": " + problem.subject() + ": "
                     + problem.kind().replace('_', ' '));
             lines.add("  cause: " + Text.shorten(problem.cause(), 400));
             if (!problem.kind().equals("audit_findings")) {
@@ -73,18 +75,19 @@ final class AuditReport {
                 "entries",
                 findings.stream().map(finding -> json(finding, payloads)).toList());
         json.put("truncated", truncated);
-        return print(session, json, lines, problems);
+        return print(session, json, lines, status, problems);
     }
 
     /** Prints the state after a requested pass. */
     static Exit result(Session session, Summary audit, Map<String, Object> json, String message) {
-        List<Status.Problem> problems = problems(session, List.of(audit));
+        Status status = session.fanout().status();
+        List<Status.Problem> problems = problems(status, List.of(audit));
         List<String> lines = table(List.of(audit));
         lines.add(0, message);
         if (!problems.isEmpty()) {
             lines.add("next: " + session.command("audit show", audit.name()));
         }
-        return print(session, json, lines, problems);
+        return print(session, json, lines, status, problems);
     }
 
     /** Returns a modifiable list with a heading and one line per audit. */
@@ -145,21 +148,20 @@ final class AuditReport {
                 "repairRefusal", audit.repairRefusal());
     }
 
-    private static List<Status.Problem> problems(Session session, List<Summary> audits) {
+    private static List<Status.Problem> problems(Status status, List<Summary> audits) {
         List<String> names = audits.stream().map(Summary::name).toList();
-        return session.fanout().status().problems().stream()
+        return status.problems().stream()
                 .filter(problem -> isAbout(problem) && names.contains(problem.subject()))
                 .toList();
     }
 
-    private static Exit exit(Status.Problem problem) {
-        return problem.severity() == Status.Severity.ERROR ? Exit.CRITICAL : Exit.WARNING;
-    }
-
     private static Exit print(
-            Session session, Map<String, Object> json, List<String> lines, List<Status.Problem> problems) {
-        Exit worst =
-                problems.stream().map(AuditReport::exit).max(Exit::compareTo).orElse(Exit.OK);
+            Session session,
+            Map<String, Object> json,
+            List<String> lines,
+            Status status,
+            List<Status.Problem> problems) {
+        Exit worst = Exit.worst(problems.stream().map(status::probeSeverity));
         json.put("status", worst);
         json.put("problems", problems.stream().map(AuditReport::json).toList());
         session.output().result(json, lines);
@@ -205,7 +207,7 @@ final class AuditReport {
 
     private static Map<String, Object> json(Status.Problem problem) {
         return Json.object(
-                "severity", exit(problem),
+                "severity", Exit.of(problem.severity()),
                 "kind", problem.kind(),
                 "subject", problem.subject(),
                 "cause", problem.cause(),

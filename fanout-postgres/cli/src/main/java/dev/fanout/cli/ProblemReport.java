@@ -27,7 +27,7 @@ final class ProblemReport {
     }
 
     Exit exit() {
-        return problems.isEmpty() ? Exit.OK : severity(problems.get(0));
+        return Exit.worst(problems.stream().map(Problem::severity));
     }
 
     boolean hasNoNodes() {
@@ -46,18 +46,18 @@ final class ProblemReport {
                         problem.subject().equals(child) && problem.kind().equals("throttled"));
     }
 
-    private static Exit severity(Problem problem) {
-        return problem.severity() == Status.Severity.ERROR ? Exit.CRITICAL : Exit.WARNING;
+    /** Returns the exit code on which monitoring checks depend. */
+    Exit probeExit() {
+        return Exit.worst(problems.stream().map(status::probeSeverity));
     }
 
     /** A monitoring system shows only the first line, so that line includes its cause. */
     List<String> lines() {
         List<String> lines = new ArrayList<>();
         for (Problem problem : problems) {
-            String cause = problem.cause().lines().findFirst().orElse("");
-            lines.add(severity(problem) + ": " + problem.summary()
-                    + (lines.isEmpty() ? ": " + Text.shorten(cause, 200) : ""));
-            lines.add("  cause: " + Text.shorten(cause, 400));
+            String cause = Text.shorten(problem.cause().lines().findFirst().orElse(""), 400);
+            String headline = Exit.of(problem.severity()) + ": " + problem.summary();
+            lines.addAll(lines.isEmpty() ? List.of(headline + ": " + cause) : List.of(headline, "  cause: " + cause));
             lines.add("  next:  " + next(problem));
         }
         return lines;
@@ -66,7 +66,7 @@ final class ProblemReport {
     List<Map<String, Object>> json() {
         return problems.stream()
                 .map(problem -> Json.object(
-                        "severity", severity(problem),
+                        "severity", Exit.of(problem.severity()),
                         "kind", releasedKind(problem),
                         "diagnosis", problem.kind(),
                         "subject", problem.subject(),

@@ -16,6 +16,7 @@ import picocli.CommandLine.Option;
             StatusCommands.Once.class,
             StatusCommands.Watch.class,
             DoctorCommand.class,
+            ResolveCommand.class,
             ParkedCommands.class,
             ChildCommands.Pause.class,
             ChildCommands.Resume.class,
@@ -42,7 +43,7 @@ import picocli.CommandLine.Option;
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
             "0:Success, or healthy",
-            "1:Warning, such as parked entities or a needed rebuild",
+            "1:Warning; without status --strict, also parked or lost events",
             "2:Critical, such as a stuck child",
             "3:The database is unreachable, or refuses the login",
             "4:The command failed or was refused",

@@ -35,12 +35,18 @@ final class StatusCommands {
         @Mixin
         Threshold threshold = new Threshold();
 
+        @Option(
+                names = "--strict",
+                description =
+                        "Exit with 2 for every error, such as lost or parked events, and with 1 for every warning.")
+        boolean strict;
+
         @Override
         public Exit run(Session session) {
             StatusReport report =
                     new StatusReport(session, threshold.open(session).inspect().observeStatus());
             session.output().result(report.json(), report.lines());
-            return report.exit();
+            return strict ? report.severity() : report.exit();
         }
     }
 

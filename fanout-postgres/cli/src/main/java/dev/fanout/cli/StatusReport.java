@@ -44,6 +44,10 @@ final class StatusReport {
     }
 
     Exit exit() {
+        return problems.probeExit();
+    }
+
+    Exit severity() {
         return problems.exit();
     }
 
@@ -75,7 +79,8 @@ final class StatusReport {
                     child.sum(Status.Child::parked),
                     child.owners().isEmpty() ? "-" : String.join(",", child.owners()),
                     child.currentFailure()
-                            .map(failure -> Text.time(failure.at()) + " " + Text.summary(failure.cause(), 80))
+                            .map(failure -> Text.time(failure.at())
+                                    + (problems.isFailing(child.name()) ? "" : " " + Text.summary(failure.cause(), 80)))
                             .orElse(""));
         }
         lines.add("");
@@ -105,15 +110,26 @@ final class StatusReport {
 
     Map<String, Object> json() {
         return Json.object(
-                "status", exit(),
-                "at", Instant.now(),
-                "problems", problems.json(),
-                "children", children.stream().map(ChildStatus::json).toList(),
-                "queues", queues.stream().map(StatusReport::json).toList(),
-                "rateLimits", rateLimits.stream().map(RateCommands::json).toList(),
-                "audits", audits.stream().map(AuditReport::json).toList(),
-                "lanes", status.lanes().stream().map(StatusReport::json).toList(),
-                "nodes", topology.nodes().stream().map(Inspector.Node::name).toList());
+                "status",
+                exit(),
+                "severity",
+                severity(),
+                "at",
+                Instant.now(),
+                "problems",
+                problems.json(),
+                "children",
+                children.stream().map(ChildStatus::json).toList(),
+                "queues",
+                queues.stream().map(StatusReport::json).toList(),
+                "rateLimits",
+                rateLimits.stream().map(RateCommands::json).toList(),
+                "audits",
+                audits.stream().map(AuditReport::json).toList(),
+                "lanes",
+                status.lanes().stream().map(StatusReport::json).toList(),
+                "nodes",
+                topology.nodes().stream().map(Inspector.Node::name).toList());
     }
 
     private static Map<String, Object> json(Queue.Statistics queue) {

@@ -38,6 +38,11 @@ final class AlertRules {
         assertValue(scrape, "max(count_over_time(%s[110m] offset 30s))".formatted(firing(alert)), 110, directory);
     }
 
+    /** Asserts that an alert fires with a severity after two hours of an unchanged scrape. */
+    static void assertFires(String scrape, String alert, String severity, Path directory) throws Exception {
+        assertValue(scrape, "max(%s and ALERTS{severity='%s'})".formatted(firing(alert), severity), 1, directory);
+    }
+
     static void assertNoneFires(String scrape, Path directory) throws Exception {
         assertValue(scrape, "max(absent_over_time(%s[120m]))".formatted(firing(".+")), 1, directory);
     }

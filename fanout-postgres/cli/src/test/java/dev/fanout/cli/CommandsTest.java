@@ -75,7 +75,7 @@ class CommandsTest {
         assertThat(status.exit()).isEqualTo(2);
         assertThat(status.out())
                 .startsWith("CRITICAL: search")
-                .contains("cause: the store is empty", "next:  rebuild it")
+                .contains(": the store is empty", "next:  rebuild it")
                 .doesNotContain("\033[2J");
     }
 
@@ -150,7 +150,7 @@ class CommandsTest {
 
         assertThat(run("status").exits(1).out())
                 .startsWith(
-                        "WARNING: search has 1 parked event: mapping rejects field price\n  cause: mapping rejects field price\n  next:  fanout parked list search\n");
+                        "CRITICAL: search has 1 parked event: mapping rejects field price\n  next:  fanout parked list search\n");
         assertThat(run("parked list search").exits(0).out())
                 .contains("fanout parked show search asset a", "fanout parked requeue --all search");
         assertThat(run("parked show search asset a").exits(0).out())

@@ -63,12 +63,12 @@ final class AuditPages {
     /** Only a complete pass without findings shows that a store is right. */
     private Badge badge() {
         return switch (audit.state()) {
-            case FAILING, STOPPED -> Badge.bad(Formats.label(audit.state()));
+            case FAILING, STOPPED -> Badge.warn(Formats.label(audit.state()));
             case WAITING, RUNNING, IDLE -> {
                 if (audit.findings() > 0) {
                     yield Badge.bad("Differs");
                 } else if (has("audit_overdue")) {
-                    yield Badge.bad("Overdue");
+                    yield Badge.warn("Overdue");
                 } else if (has("audit_incomplete")) {
                     yield Badge.warn("Incomplete");
                 } else if (audit.state() == State.WAITING) {

@@ -29,7 +29,7 @@ record Badge(String tone, String label) {
     static Badge of(Status.State state) {
         return switch (state) {
             case OK -> ok("Healthy");
-            case BURST -> info("Behind");
+            case BURST -> warn("Behind");
             case STUCK -> bad("Stuck");
         };
     }

@@ -96,7 +96,8 @@ final class EntityPage {
         Badge badge = switch (delivery.state()) {
             case APPLIED -> queue ? Badge.info("Enqueued") : Badge.ok(label);
             case PENDING, REBUILDING -> Badge.info(label);
-            case PARKED, PAUSED -> Badge.warn(label);
+            case PARKED -> Badge.bad(label);
+            case PAUSED -> Badge.warn(label);
             case EXCLUDED -> Badge.idle(label);
         };
         Optional<ParkedEntity> parked = delivery.state() == Inspector.Delivery.State.PARKED

@@ -51,9 +51,6 @@ final class Problems {
             case "listen_down" -> "Polling";
             default -> error ? "Error" : "Warning";
         };
-        if (label.equals("Behind") || label.equals("Throttled") || label.equals("Rebuilding")) {
-            return Badge.info(label);
-        }
         return error ? Badge.bad(label) : Badge.warn(label);
     }
 

@@ -115,10 +115,10 @@ final class QueuePages {
         String label = Formats.label(row.state());
         Badge badge = switch (row.state()) {
             case FLOWING ->
-                depth.dead() > 0 ? Badge.warn("Dead items") : Badge.ok(depth.items() > 0 ? "Waiting" : "Empty");
+                depth.dead() > 0 ? Badge.bad("Dead items") : Badge.ok(depth.items() > 0 ? "Waiting" : "Empty");
             case CATCHING_UP -> Badge.info(label);
-            case SATURATED, PARKED -> Badge.warn(label);
-            case FAILING -> Badge.bad(label);
+            case SATURATED -> Badge.warn(label);
+            case FAILING, PARKED -> Badge.bad(label);
         };
         return new Model()
                 .with("instance", depth.instance())

@@ -205,6 +205,21 @@ class DocumentChildrenTest {
         }
     }
 
+    @Test
+    void accepting_late_children_does_not_cover_the_next_one() {
+        try (Node node = start(ITEMS, b -> b)) {
+            node.applied();
+            node.fanout.children().attach(child("first").queue());
+            assertThat(reported(node, "document_child")).isEqualTo("first");
+
+            node.fanout.resolve("document_child", "item");
+            assertThat(reported(node, "document_child")).isEmpty();
+
+            node.fanout.children().attach(child("second").queue());
+            assertThat(reported(node, "document_child")).isEqualTo("second");
+        }
+    }
+
     private Node start(Documents definition, UnaryOperator<FanoutBuilder<Connection>> more) {
         return new Node(database.pool(6), definition, more);
     }

@@ -2,10 +2,12 @@
 package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.Event;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.Rebuild.State;
+import dev.fanout.Status.Problem;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Aside;
 import dev.fanout.spi.Cursors.Blocked;
@@ -21,6 +23,8 @@ import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Parked.Wish;
+import dev.fanout.spi.internal.AcceptedLosses;
+import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -157,6 +161,53 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
         assertThat(history.checkStoreId(child, "stale")).isFalse();
         assertThat(history.checkStoreId(stored("search").attachment(), "third")).isFalse();
         assertThat(problems()).isEmpty();
+    }
+
+    @Test
+    void an_accepted_loss_is_hidden_until_the_next_one() {
+        Attachment child = stored("search").attachment();
+        history.checkStoreId(child, "first");
+        history.checkStoreId(child, "second");
+
+        accept(ProblemKind.STORE_EMPTIED);
+        assertThat(history.checkStoreId(child, "second")).isFalse();
+        assertThat(problems()).isEmpty();
+        assertThat(showsNeedForRebuild()).isFalse();
+        assertThat(stored("search").needsRebuild())
+                .as("the mark that erasure reads")
+                .isTrue();
+
+        assertThat(history.checkStoreId(child, "third")).isTrue();
+        assertThat(problems()).containsExactly("store_emptied search");
+        assertThat(showsNeedForRebuild()).isTrue();
+
+        accept(ProblemKind.NEEDS_REBUILD);
+        history.begin(IN_PLACE);
+        accept(ProblemKind.NEEDS_REBUILD);
+        assertThat(showsNeedForRebuild()).as("during a rebuild").isTrue();
+    }
+
+    @Test
+    void an_accepted_late_start_is_hidden_until_the_child_is_attached_again() {
+        Problem late = ProblemKind.LATE_START.problem("search", "cause", "remedy");
+        store.distances().report(late, HOUR);
+        accept(ProblemKind.LATE_START);
+        store.distances().report(late, HOUR);
+        assertThat(problems()).isEmpty();
+
+        attachments.detach("search");
+        attachments.attach(child("search", "assets", false));
+        assertThat(problems()).containsExactly("late_start search");
+    }
+
+    private void accept(ProblemKind kind) {
+        Optional<AcceptedLosses> losses = store.extension(AcceptedLosses.class);
+        assumeTrue(losses.isPresent(), "the store does not implement AcceptedLosses");
+        losses.orElseThrow().accept(kind, "search");
+    }
+
+    private boolean showsNeedForRebuild() {
+        return store.distances().read().places().stream().anyMatch(place -> place.needsRebuild());
     }
 
     private List<String> problems() {

@@ -42,6 +42,8 @@ final class LayoutTable {
     private final Map<String, Stored> children = new TreeMap<>();
     private final Map<Integer, HistoryPolicy> historyPolicies = new TreeMap<>();
     private final Map<Integer, Boolean> missed = new TreeMap<>();
+    /** The attachments whose need for a rebuild an operator has accepted. */
+    private final Map<Integer, Boolean> acceptedLosses = new TreeMap<>();
     /** The sealed partition set that an attachment reads, by attachment number. */
     private final Map<Integer, Integer> barriers = new TreeMap<>();
     /** The timeline in which each incarnation began. */
@@ -274,7 +276,16 @@ final class LayoutTable {
         undoLog.put(children, old.child(), with(served, serving));
     }
 
+    void acceptLoss(Attachment child) {
+        undoLog.put(acceptedLosses, child.no(), true);
+    }
+
+    boolean isLossAccepted(Attachment child) {
+        return acceptedLosses.containsKey(child.no());
+    }
+
     void rebuilt(Attachment child, boolean needsRebuild) {
+        undoLog.remove(acceptedLosses, child.no());
         change(child.child(), stored -> new Stored(stored.attachment(), stored.state(), needsRebuild));
     }
 
@@ -471,6 +482,9 @@ final class LayoutTable {
         }
         undoLog.put(timelines, incarnation() + 1, timeline);
         layout().attachments().forEach(attachment -> change(attachment.child(), LayoutTable::markExternalStores));
+        layout().attachments().stream()
+                .filter(attachment -> !INSIDE.contains(attachment.kind()))
+                .forEach(attachment -> undoLog.remove(acceptedLosses, attachment.no()));
         return true;
     }
 

@@ -15,6 +15,7 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Stream;
 import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.ProblemKind;
 import dev.fanout.testkit.memory.LogTable.LogRow;
 import dev.fanout.testkit.memory.RebuildTable.RebuildRow;
 import java.time.Duration;
@@ -63,6 +64,12 @@ final class MemoryDistances implements Distances {
 
     private List<Status.Problem> problems(Instant now) {
         List<Status.Problem> problems = new ArrayList<>(database.problems.current(now));
+        problems.removeIf(problem -> ProblemKind.LATE_START.is(problem)
+                && database.layout
+                        .child(problem.subject())
+                        .filter(child -> database.problems.isLateStartAccepted(
+                                child.attachment().no()))
+                        .isPresent());
         problems.addAll(database.rebuilds.problems(database.layout.layout().attachments()));
         problems.addAll(database.audits.problems(now));
         problems.addAll(database.timers.problems(now));
@@ -146,7 +153,7 @@ final class MemoryDistances implements Distances {
                 partition,
                 head,
                 cursor,
-                child.needsRebuild(),
+                child.needsRebuild() && !database.layout.isLossAccepted(child.attachment()),
                 due,
                 age,
                 database.log

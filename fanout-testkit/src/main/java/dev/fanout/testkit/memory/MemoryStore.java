@@ -25,6 +25,7 @@ import dev.fanout.spi.Retention;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.Tenants;
 import dev.fanout.spi.Wakes;
+import dev.fanout.spi.internal.AcceptedLosses;
 import dev.fanout.spi.internal.AuditRecords;
 import dev.fanout.spi.internal.BoundedUnparking;
 import dev.fanout.spi.internal.DeclaredDelays;
@@ -110,6 +111,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         extensions.register(FilterHistories.class, attachments);
         extensions.register(HistoryPolicies.class, history);
         extensions.register(LogHeads.class, log);
+        extensions.register(AcceptedLosses.class, new MemoryAcceptedLosses(database, nodeConnection));
         extensions.register(ItemRetries.class, new MemoryItemRetries(database, nodeConnection));
         extensions.register(ParkedSelections.class, parked);
         extensions.register(RateLimitRecords.class, new MemoryRateLimits(database, nodeConnection));

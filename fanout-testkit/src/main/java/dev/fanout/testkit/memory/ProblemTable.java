@@ -17,6 +17,7 @@ final class ProblemTable {
     private record Row(Problem problem, Instant expiresAt) {}
 
     private final Map<Key, Row> rows = new HashMap<>();
+    private final Map<Integer, Boolean> acceptedStarts = new HashMap<>();
     private final UndoLog undoLog;
 
     ProblemTable(UndoLog undoLog) {
@@ -35,6 +36,14 @@ final class ProblemTable {
 
     void resolve(String kind, String subject) {
         undoLog.removeIf(rows, new Key(kind, subject)::equals);
+    }
+
+    void acceptLateStart(int attachment) {
+        undoLog.put(acceptedStarts, attachment, true);
+    }
+
+    boolean isLateStartAccepted(int attachment) {
+        return acceptedStarts.containsKey(attachment);
     }
 
     List<Problem> current(Instant now) {

@@ -42,7 +42,7 @@ final class RebuildTable {
 
     private record ProgressKey(int rebuild, int partition) {}
 
-    private record StoreId(String first, boolean changed) {}
+    private record StoreId(String first, String last, boolean changed) {}
 
     /** A rebuild, with the highest generation that the child's store has had and the data for its report. */
     record RebuildRow(
@@ -103,10 +103,27 @@ final class RebuildTable {
 
     /** Records the first id of a derived store, and returns whether this one differs from it. */
     boolean checkStoreId(int attachment, String id) {
-        StoreId known = storeIds.getOrDefault(attachment, new StoreId(id, false));
+        StoreId known = storeIds.getOrDefault(attachment, new StoreId(id, id, false));
         boolean differs = !known.first().equals(id);
-        undoLog.put(storeIds, attachment, new StoreId(known.first(), known.changed() || differs));
+        undoLog.put(
+                storeIds,
+                attachment,
+                new StoreId(known.first(), differs ? id : known.last(), known.changed() || differs));
         return differs;
+    }
+
+    /** Expects the derived store to keep the id that it was last seen with. */
+    void acceptStoreId(int attachment) {
+        StoreId known = storeIds.get(attachment);
+        if (known != null) {
+            undoLog.put(storeIds, attachment, new StoreId(known.last(), known.last(), false));
+        }
+    }
+
+    boolean isRebuilding(int attachment) {
+        return runs.values().stream()
+                .anyMatch(run ->
+                        run.rebuild().attachment() == attachment && run.ended().isEmpty());
     }
 
     void force(Rebuilding rebuild) {

@@ -1,6 +1,7 @@
 -- Reads the children of a documents stream and of the streams below it.
 -- late_at is when the child, or one upstream, was attached after its stream's first record; null if none was, or if the child has been
--- rebuilt since, which sets last_entity to 0. A history window rules out a backfill, because it removes current documents.
+-- rebuilt since, which sets last_entity to 0, or if an operator has accepted it.
+-- A history window rules out a backfill, because it removes current documents.
 -- Leaves out new generations, and the children of other definitions, which have a backfill of their own.
 -- Parameters: 1 definition
 -- Reads: stream, attachment, rebuild, node (small); cursor, one probe per partition of a child that was added later · Locks: none
@@ -10,7 +11,8 @@ tree (no, target, path) as (
     union all
     select a.no, a.target, t.path || a.no from tree t join ${schema}.attachment a on a.stream = t.target and a.detached_at is null
 )
-select a.no, a.child, a.epoch, a.declared ->> 'filter' as filter, l.late_at::text,
+select a.no, a.child, a.epoch, a.declared ->> 'filter' as filter,
+       case when l.late_at > coalesce(a.start_accepted_at, '-infinity') then l.late_at::text end as late_at,
        exists (select from ${schema}.rebuild b where b.child = a.child and b.ended_at is null) as rebuilding,
        exists (select from ${schema}.rebuild b where b.attachment = a.no and b.state <> 'DONE') as incomplete,
        l.late_at is not null and a.kind = 'SELF_GATED' and a.stream = root.no and a.declared @> '{"new": true}'

@@ -63,6 +63,7 @@ record Migration(String version, String script, int checksum) {
         "V32__document_triggers.sql",
         "V33__document_watches.sql",
         "V34__document_sweeps.sql",
+        "V35__accepted_losses.sql",
     };
 
     static List<Migration> all() {

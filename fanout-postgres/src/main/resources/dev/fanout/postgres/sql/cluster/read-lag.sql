@@ -6,7 +6,7 @@
 --   columns of the view progress, the last failure and whether it still holds up delivery, the last drill's result, and the nodes that can
 --   run the child. Times in microseconds.
 -- Reads: the views backlog and progress, which say by what index; failure and cursor by primary key; rebuild by rebuild_child_key; pruned, a row for each stream;
---   attachment by primary key; node (small) · Locks: nothing
+--   attachment by primary key; node, incarnation (small) · Locks: nothing
 -- MUST follow plan-by-index.sql: with many children it looks expensive, and would be compiled for seconds each time.
 select null::text as child, null::text as stream, b.lane as no, b.waiting as due,
        (extract(epoch from b.age) * 1000000)::bigint as age,
@@ -24,7 +24,12 @@ union all
 select p.child, p.stream_name, p.partition, p.due - p.position + p.unresolved,
        (extract(epoch from p.age) * 1000000)::bigint, null, null, (extract(epoch from p.apply) * 1000000)::bigint,
        p.head, p.step, p.position, p.applied, p.gated, p.skipped, p.filtered, p.parked, p.discarded, p.lost,
-       p.needs_rebuild, (extract(epoch from f.failed_at) * 1000000)::bigint, f.cause,
+       -- an accepted loss stays hidden until the next loss, rebuild or restore
+       p.needs_rebuild and (a.loss_accepted_at is null or a.missed or a.attached_at > a.loss_accepted_at
+                            or exists (select from ${schema}.incarnation i where i.began_at > a.loss_accepted_at)
+                               and a.kind not in ('TRANSACTIONAL', 'STREAM', 'QUEUE')
+                            or r.cause is not null and r.ended_at > a.loss_accepted_at),
+       (extract(epoch from f.failed_at) * 1000000)::bigint, f.cause,
        -- statement_timestamp() precedes the view's clock, so a failure right after the event's publication counts
        case when (p.due > p.position or p.unfilled > 0 or p.unresolved > 0) and f.failed_at > pg_catalog.statement_timestamp() - p.age
             then f.failed_at > (select k.advanced_at from ${schema}.cursor k

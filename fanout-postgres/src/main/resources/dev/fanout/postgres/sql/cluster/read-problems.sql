@@ -3,10 +3,12 @@
 -- Likewise adds one while a node of a release without rate limits declares a limited child,
 -- and one while timers are pending and a node of a release without them keeps the required version down.
 -- Parameters: none
--- Reads: problem, node, stream, rate_limit (small); lease by primary key; timer, one row · Locks: nothing
+-- Reads: problem, attachment, node, stream, rate_limit (small); lease by primary key; timer, one row · Locks: nothing
 select p.kind, p.subject, p.severity, p.cause, p.remedy
   from ${schema}.problem p
  where p.expires_at > pg_catalog.clock_timestamp()
+   and not (p.kind = 'late_start'
+            and exists (select from ${schema}.attachment a where a.child = p.subject and a.start_accepted_at > a.attached_at))
 union all
 select 'history_not_pruned', 'retention', 'WARNING',
        'node ' || n.name || ' owns the retention lease, and its release does not apply history policies',

@@ -5,6 +5,7 @@
 -- The conditions MUST read the updated row itself: they are then evaluated again after a concurrent node has recorded its id.
 update ${schema}.attachment a
    set store_id = case when a.store_epoch = a.epoch then a.store_id else n.id end,
+       last_store_id = n.id,
        store_epoch = a.epoch,
        store_emptied = (a.store_epoch = a.epoch) is true,
        needs_rebuild = a.needs_rebuild or (a.store_epoch = a.epoch) is true,

@@ -89,7 +89,7 @@ final class IgnoredTenants implements FanoutListener {
         if (last == null) {
             LOG.warn("{}. {}", FanoutException.oneLine(cause), remedy);
         }
-        engine.report(new Problem(KIND, subject, Severity.WARNING, cause, remedy), VALIDITY);
+        engine.report(new Problem(KIND, subject, Severity.ERROR, cause, remedy), VALIDITY);
         reportedAt.put(subject, now);
     }
 

@@ -50,7 +50,7 @@ final class SkippedItems {
             all.add(event.type());
         }
         String cause = bean + " skipped items of the types " + all + ", because it has no method for them";
-        fanout.report(new Problem("items_skipped", queue, Severity.WARNING, cause, REMEDY), VALIDITY);
+        fanout.report(new Problem("items_skipped", queue, Severity.ERROR, cause, REMEDY), VALIDITY);
         types = all;
         reportedAt = now;
         if (isNew) {

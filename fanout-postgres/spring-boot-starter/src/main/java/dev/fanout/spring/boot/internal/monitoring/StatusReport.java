@@ -31,6 +31,9 @@ final class StatusReport {
     Map<String, Object> summary() {
         Map<String, Object> report = new LinkedHashMap<>();
         report.put("healthy", status.isHealthy());
+        report.put(
+                "severity",
+                problems.isEmpty() ? "OK" : problems.get(0).severity().name());
         report.put("problems", problems.stream().map(StatusReport::problem).toList());
         report.put("listenDown", status.deaf());
         report.put("outbox", lag(status.lanes().stream().map(Status.Lane::lag).toList()));

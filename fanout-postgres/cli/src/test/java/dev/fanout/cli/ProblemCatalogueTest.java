@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.Status.Severity;
+import dev.fanout.spi.internal.ProblemKind;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Compares the manual, the alert rules and the sources that name kinds as strings with the catalogue. */
+class ProblemCatalogueTest {
+
+    private static final Path ROOT = Path.of("../..");
+
+    @Test
+    void the_manual_gives_the_severity_meaning_and_remedy_of_each_kind() throws IOException {
+        String page = read("docs/problems.md").replaceAll("\\[([^]]*)]\\([^)]*\\)", "$1");
+        List<MatchResult> entries = find("### `(\\w+)`\\s+([^.]*)\\. (.*)", page);
+
+        assertThat(entries).map(ProblemCatalogueTest::kind).containsExactlyInAnyOrder(ProblemKind.values());
+        assertThat(entries).allSatisfy(entry -> {
+            ProblemKind kind = kind(entry);
+            assertThat(find("(?i)warning|error", entry.group(2)))
+                    .as(kind.id())
+                    .map(word -> severity(word.group()))
+                    .hasSameElementsAs(severities(kind));
+            assertThat(entry.group(3)).isEqualTo(kind.meaning() + " **Remedy:** " + kind.remedy());
+        });
+    }
+
+    @Test
+    void the_manual_lists_each_kind_that_probes_count_differently() throws IOException {
+        assertThat(find("(?m)^\\| (Warning|Error) \\|(.*)", read("docs/problems.md")))
+                .hasSize(2)
+                .allSatisfy(row -> {
+                    Severity forProbes = severity(row.group(1));
+                    assertThat(find("`(\\w+)`", row.group(2)))
+                            .map(ProblemCatalogueTest::kind)
+                            .hasSameElementsAs(Arrays.stream(ProblemKind.values())
+                                    .filter(kind -> kind.severity() != forProbes
+                                            && ProblemKind.probeSeverity(kind.problem("", "", "")) == forProbes)
+                                    .toList());
+                });
+    }
+
+    @Test
+    void each_alert_has_the_severity_of_its_kind() throws IOException {
+        String page = read("docs/problems.md");
+        assertThat(find("(?s)- alert: (\\w+).*?severity: (\\w+)", read("docs/monitoring/alerts.yml")))
+                .filteredOn(rule -> !rule.group(1).matches(".*Reported|FanoutStatusUnavailable"))
+                .isNotEmpty()
+                .allSatisfy(rule -> {
+                    ProblemKind kind =
+                            kind(find(rule.group(1) + "`]\\(#(\\w+)", page).get(0));
+                    assertThat(severity(rule.group(2))).as(rule.group(1)).isIn(severities(kind));
+                });
+    }
+
+    @Test
+    void sql_uses_catalogued_kinds_with_their_severities() throws IOException {
+        String sql = sources(".sql");
+        assertThat(find("'([a-z]+_\\w+)'(?: as kind)?, (?:[^,\\n]+, )?'(WARNING|ERROR)'", sql))
+                .hasSizeGreaterThan(10)
+                .allSatisfy(row -> assertThat(severity(row.group(2)))
+                        .as(row.group())
+                        .isEqualTo(kind(row).severity()));
+        assertThat(find("(?m)(?:^ *\\((?='\\w+', s\\.)|kind = )'(document_\\w+)'", sql))
+                .map(ProblemCatalogueTest::kind)
+                .isNotEmpty();
+    }
+
+    @Test
+    void java_uses_catalogued_kinds() throws IOException {
+        assertThat(find("(?:Problem\\(|String KIND =|(?=\"hibernate_))\\s*\"([a-z_]+)\"", sources(".java")))
+                .map(ProblemCatalogueTest::kind)
+                .contains(ProblemKind.KAFKA_KEY_SHARED, ProblemKind.IGNORED_TENANT, ProblemKind.HIBERNATE_CACHE);
+    }
+
+    private static ProblemKind kind(MatchResult match) {
+        return ProblemKind.of(match.group(1))
+                .orElseThrow(() -> new AssertionError("not in ProblemKind: " + match.group()));
+    }
+
+    private static List<Severity> severities(ProblemKind kind) {
+        return List.of(kind.severity(false), kind.severity(true));
+    }
+
+    private static Severity severity(String word) {
+        return word.equalsIgnoreCase("warning") ? Severity.WARNING : Severity.ERROR;
+    }
+
+    private static List<MatchResult> find(String regex, String text) {
+        return Pattern.compile(regex).matcher(text).results().toList();
+    }
+
+    private static String read(String path) throws IOException {
+        return Files.readString(ROOT.resolve(path));
+    }
+
+    /** Reads only source folders, because other modules write to their build folders meanwhile. */
+    private static String sources(String suffix) throws IOException {
+        StringBuilder text = new StringBuilder();
+        for (MatchResult module : find("<module>(fanout-(?:core|postgres)[^<]*)", read("pom.xml"))) {
+            Path main = ROOT.resolve(module.group(1)).resolve("src/main");
+            try (Stream<Path> files = Files.exists(main) ? Files.walk(main) : Stream.empty()) {
+                for (Path file :
+                        files.filter(path -> path.toString().endsWith(suffix)).toList()) {
+                    text.append(Files.readString(file));
+                }
+            }
+        }
+        return text.toString();
+    }
+}
