@@ -24,7 +24,7 @@ import java.util.UUID;
  * @param tenantSequence the event's number among its tenant's events in the delivering stream, from 1 and without gaps.
  *     It is 0 if the stream is not partitioned by tenant, in a rebuild, and for a queue item that has waited longer
  *     than the stream's retention
- * @param replayed whether a rebuild is delivering a past event, which may predate the child.
+ * @param replayed whether a rebuild or an audit's repair is delivering a past event, which may predate the child.
  *     If so, skip irreversible side effects such as emails
  *     or payments
  */

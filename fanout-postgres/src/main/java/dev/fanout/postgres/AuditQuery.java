@@ -67,8 +67,8 @@ public final class AuditQuery {
     }
 
     /**
-     * Reads the rows of a table or view. A repair inserts, updates and deletes its rows; columns that are not named here keep
-     * their values, or get their defaults.
+     * Reads the rows of a table or view. The audit of a child repairs a row through the child's projection, which receives the
+     * entity's last event again. In shadow mode, columns that are not named here keep their values, or get their defaults.
      *
      * @param dataSource the database's primary
      * @param entityType the type of the entities whose ids the rows have
@@ -105,7 +105,8 @@ public final class AuditQuery {
     }
 
     /**
-     * Takes the content from ordinary columns instead of a document: it is a JSON object with a field for each column.
+     * Takes the content from ordinary columns instead of a document: it is a JSON object with a field for each column. A store
+     * compares them by the value in the column's type. An absent field equals NULL, and other fields are not compared.
      *
      * @param names the columns to compare
      * @return the rows

@@ -4,6 +4,7 @@ package dev.fanout.postgres;
 import static dev.fanout.FanoutException.oneLine;
 
 import dev.fanout.FanoutException;
+import dev.fanout.spi.internal.AuditedTable;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -36,7 +37,8 @@ record QueryShape(
         List<Column> content,
         boolean hasDocument,
         @Nullable Column version,
-        @Nullable Column changedAt) {
+        @Nullable Column changedAt,
+        QueryColumns all) {
 
     /** Matches a string, a quoted name, a comment or a question mark. */
     private static final Pattern TOKEN = Pattern.compile(
@@ -118,11 +120,16 @@ record QueryShape(
                 query.versionColumn == null ? null : columns.get(query.versionColumn, "correct versionColumn(..)"),
                 query.changedAtColumn == null
                         ? null
-                        : columns.get(query.changedAtColumn, "correct changedAtColumn(..)"));
+                        : columns.get(query.changedAtColumn, "correct changedAtColumn(..)"),
+                query.isTable ? QueryColumns.ofTable(tx, from, stored) : QueryColumns.ofQuery(tx, from, content));
     }
 
     static FanoutException wrong(AuditQuery query, String why) {
         return new FanoutException(subject(query) + " " + why);
+    }
+
+    static AuditedTable.Refusal refusal(AuditQuery query, String why) {
+        return new AuditedTable.Refusal("a row of " + subject(query) + " was not repaired: " + why);
     }
 
     static String subject(AuditQuery query) {
@@ -135,6 +142,16 @@ record QueryShape(
 
     List<Column> id() {
         return hasTenant ? key.subList(1, key.size()) : key;
+    }
+
+    /** Returns the columns that a projection can write, but the expected content does not determine. */
+    List<Column> uncompared() {
+        return all.writable().stream()
+                .filter(column -> !key.contains(column)
+                        && !content.contains(column)
+                        && !column.equals(version)
+                        && !all.automatic().contains(column.name()))
+                .toList();
     }
 
     /** Returns the select list of the key as text. */

@@ -2,18 +2,20 @@
 package dev.fanout.postgres;
 
 import dev.fanout.Audit;
-import dev.fanout.AuditSource;
 import dev.fanout.EntityRef;
 import dev.fanout.postgres.QueryShape.Column;
+import dev.fanout.spi.internal.ContentDiff;
+import dev.fanout.spi.internal.TypedAuditSource;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The rows of an {@link AuditQuery} as an audit's expected values. */
-final class QuerySource implements AuditSource {
+final class QuerySource implements TypedAuditSource {
 
     private final QueryReader reader;
 
@@ -51,6 +53,23 @@ final class QuerySource implements AuditSource {
                     .distinct()
                     .toList();
         });
+    }
+
+    @Override
+    public List<String> equalTimes(String expected, String actual) {
+        QueryShape shape = reader.shape();
+        List<Column> times = shape.content().stream()
+                .filter(column -> shape.all().type(column).isTemporal())
+                .toList();
+        if (times.isEmpty()
+                || !(ContentDiff.value(expected) instanceof Map<?, ?> row)
+                || !(ContentDiff.value(actual) instanceof Map<?, ?> entry)) {
+            return List.of();
+        }
+        return times.stream()
+                .filter(column -> shape.all().type(column).isSame(entry.get(column.name()), row.get(column.name())))
+                .map(column -> "$." + column.name())
+                .toList();
     }
 
     /** The listing leaves out a row without a tenant, so its entry would seem to be excess. */

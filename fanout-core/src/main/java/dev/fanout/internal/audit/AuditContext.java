@@ -23,6 +23,7 @@ record AuditContext(
         Store<?> store,
         AuditRecords records,
         EngineConfig<?> config,
+        ProjectionCaller<?> projections,
         Supplier<Layout> layout,
         BooleanSupplier holdsLease,
         long origin) {

@@ -79,7 +79,7 @@ final class AuditRun {
         this.audit = context.audit();
         this.state = state;
         this.comparison = new Comparison(context, store, target);
-        this.repairer = new Repairer(context, comparison, state);
+        this.repairer = new Repairer(context, comparison, state, target);
         this.suspects = new Suspects(context, comparison, state, repairer, target);
         this.recentChanges = new RecentChanges(context, comparison, suspects, target);
         this.pass = new PassRunner(context, comparison, state, suspects, repairer);

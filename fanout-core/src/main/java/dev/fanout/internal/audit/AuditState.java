@@ -45,6 +45,9 @@ final class AuditState {
     private final Map<String, Confirmed> found = new LinkedHashMap<>();
     private final Set<String> cleared = new LinkedHashSet<>();
 
+    /** The keys whose repair has not been read back yet. */
+    private final Set<String> unverified = new HashSet<>();
+
     private Control control;
     private long readAt;
     private long savedAt = -HEARTBEAT;
@@ -199,6 +202,7 @@ final class AuditState {
                 lastUnlisted = lastUnlisted.plus(kind, -1);
             }
             cleared.remove(key);
+            unverified.remove(key);
             found.put(
                     key,
                     new Confirmed(one.key(), kind, one.fields(), one.expected().entityVersion()));
@@ -208,15 +212,19 @@ final class AuditState {
 
     /** Removes the finding of an entry that is right, if it has one. */
     void clear(AuditedStore.Key key) {
+        if (unverified.remove(key.id())) {
+            repaired++;
+        }
         found.remove(key.id());
         if (stored > 0) {
             cleared.add(key.id());
         }
     }
 
-    void countRepairs(int entries) {
-        repaired += entries;
-        repairedInPass += entries;
+    /** Charges a write to the cap. The entry counts as repaired once {@link #clear} reports it right. */
+    void repairWritten(AuditedStore.Key key) {
+        unverified.add(key.id());
+        repairedInPass++;
     }
 
     void refusal(@Nullable String why) {

@@ -2,6 +2,7 @@
 package dev.fanout.internal.audit;
 
 import dev.fanout.AuditedStore;
+import dev.fanout.ChildSpec;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
@@ -17,6 +18,7 @@ import dev.fanout.spi.Lease;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.AuditRecords;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +49,7 @@ public final class AuditWorker<T> implements Worker {
      * Creates the worker of a declared audit.
      *
      * @param layout supplies the layout as of the node's last survey
+     * @param interceptors wraps a child's projection as for a delivery
      */
     public AuditWorker(
             AuditDefinition audit,
@@ -55,7 +58,8 @@ public final class AuditWorker<T> implements Worker {
             Store<T> store,
             EngineConfig<T> config,
             ChildRegistry<T> registry,
-            Supplier<Layout> layout) {
+            Supplier<Layout> layout,
+            UnaryOperator<ChildSpec<T>> interceptors) {
         this.audit = audit;
         this.lease = lease;
         this.leaseGuard = leaseGuard;
@@ -66,6 +70,8 @@ public final class AuditWorker<T> implements Worker {
                 store,
                 AuditRecords.of(store).orElseThrow(),
                 config,
+                new ProjectionCaller<>(
+                        store, config, name -> registry.find(name).orElseThrow(), interceptors),
                 layout,
                 () -> leaseGuard.holds(lease),
                 store.platform().nanoTime());

@@ -10,6 +10,9 @@ import dev.fanout.Audits.Kind;
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import dev.fanout.spi.internal.AuditRecords.EntityState;
+import dev.fanout.spi.internal.AuditedTable;
+import dev.fanout.spi.internal.ContentDiff;
+import dev.fanout.spi.internal.TypedAuditSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -303,7 +306,16 @@ final class Comparison {
         if (actual == null) {
             return new Observation(key, found, expected, store.isExpired(found) ? null : Kind.MISSING, List.of());
         }
-        List<String> fields = ContentDiff.fields(wanted, actual);
+        List<String> fields = store instanceof AuditedTable table
+                ? table.differences(wanted, actual)
+                : ContentDiff.fields(wanted, actual);
+        // A full list may omit a field that really differs.
+        if (!fields.isEmpty()
+                && fields.size() < ContentDiff.MAX_FIELDS
+                && context.audit().source() instanceof TypedAuditSource source) {
+            fields = new ArrayList<>(fields);
+            fields.removeAll(source.equalTimes(wanted, actual));
+        }
         if (!fields.isEmpty() && store.isEquivalent(found, wanted)) {
             fields = List.of();
         }

@@ -12,6 +12,7 @@ import dev.fanout.internal.runtime.ContextCalls;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.spi.internal.AuditRecords.EntityState;
+import dev.fanout.spi.internal.ContentDiff;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

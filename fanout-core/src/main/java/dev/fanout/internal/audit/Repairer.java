@@ -12,6 +12,7 @@ import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Causes;
 import dev.fanout.spi.internal.AuditRecords.Phase;
+import dev.fanout.spi.internal.AuditedTable;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** Corrects entries that were confirmed just now, within the cap. */
 final class Repairer {
@@ -29,8 +31,10 @@ final class Repairer {
     private final AuditContext context;
     private final Comparison comparison;
     private final AuditState state;
+    private final @Nullable Target target;
 
-    Repairer(AuditContext context, Comparison comparison, AuditState state) {
+    Repairer(AuditContext context, Comparison comparison, AuditState state, @Nullable Target target) {
+        this.target = target;
         this.context = context;
         this.comparison = comparison;
         this.state = state;
@@ -82,26 +86,47 @@ final class Repairer {
                             + " AuditedStore.key, and include the type");
                 } else if (write(one, incarnation)) {
                     written.put(one.key(), one);
-                    state.countRepairs(1);
+                    state.repairWritten(one.key());
                 }
                 failures = 0;
+            } catch (AuditedTable.Refusal refusal) {
+                state.refusal(Causes.storable(String.valueOf(refusal.getMessage())));
             } catch (Exception failure) {
                 failures++;
                 state.refusal(Causes.storable("an entry could not be repaired: " + FailureText.summary(failure)));
             }
         }
-        if (written.size() + republished.size() > 0) {
-            LOG.info("audit={} repaired entries={}", context.audit().name(), written.size() + republished.size());
-        }
+        int repaired = 0;
         for (Observation after : comparison.observe(List.copyOf(written.keySet()))) {
-            // A store without tombstones does not show that it has applied a deletion between the comparison and the
-            // write.
-            boolean isRestored = after.kind() == Kind.EXCESS
-                    && Objects.requireNonNull(written.get(after.key())).kind() == Kind.MISSING;
-            if (after.isRight() || (isRestored && write(after, incarnation))) {
+            if (readBack(Objects.requireNonNull(written.get(after.key())), after, incarnation)) {
                 state.clear(after.key());
+                repaired++;
             }
         }
+        if (repaired + republished.size() > 0) {
+            LOG.info(
+                    "audit={} repaired entries={} republished={}",
+                    context.audit().name(),
+                    repaired,
+                    republished.size());
+        }
+    }
+
+    /** Returns whether an entry is right after its repair. */
+    private boolean readBack(Observation before, Observation after, int incarnation) throws Exception {
+        // A store without tombstones does not show a deletion between the comparison and the write.
+        if (before.kind() == Kind.MISSING && after.kind() == Kind.EXCESS) {
+            return write(after, incarnation)
+                    && comparison.observe(List.of(after.key())).get(0).isRight();
+        }
+        if (after.isSuspect()
+                && after.expected().entityVersion() == before.expected().entityVersion()
+                && Objects.equals(after.expected().content(), before.expected().content())) {
+            state.refusal("an entry is still wrong after its repair"
+                    + (after.fields().isEmpty() ? "" : ", in " + after.fields().get(0))
+                    + ": make AuditedStore.read return what AuditedStore.repair writes, or override isEquivalent");
+        }
+        return after.isRight();
     }
 
     /** Asks the source for new events where a write to the store is impossible, or would leave other children wrong. */
@@ -123,7 +148,7 @@ final class Repairer {
         if (entities.isEmpty() || !context.call("AuditSource.republish", () -> source.republish(entities))) {
             return Set.of();
         }
-        state.countRepairs(keys.size());
+        keys.forEach(state::repairWritten);
         return Set.copyOf(keys);
     }
 
@@ -147,6 +172,18 @@ final class Repairer {
         Repair repair = new Repair(
                 one.key(), one.found(), expected.content(), event == null ? null : event.in(incarnation), gateVersion);
         return context.holdsLease().getAsBoolean()
-                && context.call("AuditedStore.repair", () -> comparison.store().repair(repair));
+                && context.call(
+                        "AuditedStore.repair",
+                        () -> (target != null && comparison.store() instanceof AuditedTable table)
+                                ? table.repair(repair, redelivery(target, expected, repair.event()))
+                                : comparison.store().repair(repair));
+    }
+
+    private AuditedTable.@Nullable Redelivery redelivery(Target child, Expected expected, @Nullable Event event) {
+        return event == null || event.deleted() || expected.state() == null || expected.unpublished()
+                ? null
+                : context.projections()
+                        .redelivery(
+                                child, expected.state(), event, context.audit().followsEvents());
     }
 }

@@ -381,7 +381,15 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
                 : AuditDefinition.shadow(
                         resource.audit(),
                         Objects.requireNonNull(config.shadowAudits().get(resource.audit())));
-        return new AuditWorker<>(audit, lease, reconciler, context.store(), config, childRegistry, this::layout);
+        return new AuditWorker<>(
+                audit,
+                lease,
+                reconciler,
+                context.store(),
+                config,
+                childRegistry,
+                this::layout,
+                spec -> DeliveryInterceptorDecorator.child(config.fanoutInterceptorChain(), spec, true));
     }
 
     @Override

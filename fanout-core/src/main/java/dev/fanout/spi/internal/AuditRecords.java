@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
 /** Stores the progress and the findings of audits, and reads the entities that they compare. */
@@ -196,6 +197,14 @@ public interface AuditRecords {
      */
     void save(
             Lease lease, String audit, Checkpoint checkpoint, Collection<Confirmed> found, Collection<String> cleared);
+
+    /**
+     * Runs work while appends to an entity wait, and returns its result.
+     *
+     * @param timeout after which the store may let the appends continue, and fail this call
+     * @return false, without running the work, if the entity has or is getting another version
+     */
+    boolean whileUnchanged(EntityState entity, Duration timeout, Callable<Boolean> work) throws Exception;
 
     /** Returns those of the keys that have a stored finding. */
     Set<String> storedAmong(String audit, List<String> keys);

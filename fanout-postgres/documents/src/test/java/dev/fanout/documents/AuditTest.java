@@ -117,8 +117,9 @@ class AuditTest {
             node.applied();
 
             assertThat(Node.stored(database)).isEqualTo(Shop.expected(database));
-            assertThat(node.fanout.audits().find("store").orElseThrow().repaired())
-                    .isEqualTo(4);
+            Node.eventually(() -> assertThat(
+                            node.fanout.audits().find("store").orElseThrow().repaired())
+                    .isEqualTo(4));
         }
     }
 

@@ -27,7 +27,7 @@ class SourcesTest {
 
     /** These classes build statements around a user's query and columns, so a file could hold no runnable statement. */
     private static final Pattern BUILDS_SQL =
-            Pattern.compile("dev/fanout/postgres/(AuditQuery|Query(Reader|Shape|Source|Store))\\.java:");
+            Pattern.compile("dev/fanout/postgres/(AuditQuery|Query(Columns|Reader|Row|Shape|Source|Store))\\.java:");
 
     /** The experiment's schedule, backoff and polling interval are what it measures. Its tests do not sleep. */
     private static final String EXPERIMENT = "docs/examples/dual-write/src/main/";

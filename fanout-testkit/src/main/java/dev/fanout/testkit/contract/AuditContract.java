@@ -77,6 +77,18 @@ abstract class AuditContract<T> extends AttachmentFixture<T> {
     }
 
     @Test
+    void a_repair_runs_only_while_its_entity_has_no_newer_event() throws Exception {
+        publishThree();
+        AuditRecords.EntityState entity = audits.entities(
+                        new Scope(assets(0).stream(), child(NAME).no(), List.of()), 0, 1)
+                .get(0);
+        assertThat(audits.whileUnchanged(entity, MAX_AGE, () -> true)).isTrue();
+
+        appended(AppendBuilder.to("1").event(route(audit())));
+        assertThat(audits.whileUnchanged(entity, MAX_AGE, () -> true)).isFalse();
+    }
+
+    @Test
     void only_the_owner_stores_a_checkpoint_and_its_findings() {
         Lease lease = take("audit/" + NAME);
         audits.create(NAME, false, MAX_AGE);

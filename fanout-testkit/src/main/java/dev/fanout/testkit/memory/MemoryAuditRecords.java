@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,16 @@ final class MemoryAuditRecords implements AuditRecords {
         return nodeConnection.read(() -> entities.stream()
                 .flatMap(entity -> state(scope, entity, withEvents).stream())
                 .toList());
+    }
+
+    /** Only checks the version: appends never wait in memory. */
+    @Override
+    public boolean whileUnchanged(EntityState entity, Duration timeout, Callable<Boolean> work) throws Exception {
+        return nodeConnection.read(() -> database.entities
+                        .row(entity.entity())
+                        .filter(row -> row.version() == entity.version())
+                        .isPresent())
+                && work.call();
     }
 
     private Optional<EntityState> state(Scope scope, EntityRef entity, boolean withEvent) {

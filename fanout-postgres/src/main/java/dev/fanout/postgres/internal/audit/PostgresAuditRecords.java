@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -113,6 +114,21 @@ public final class PostgresAuditRecords implements AuditRecords {
                 events.add(mapper.record().event());
             }
             return events;
+        });
+    }
+
+    @Override
+    public boolean whileUnchanged(EntityState entity, Duration timeout, Callable<Boolean> work) throws Exception {
+        return storeContext.connectionRunner().applicationTransaction("locking an entity for a repair", tx -> {
+            try (PreparedStatement statement = prepare(tx, "audit/lock-entity")) {
+                Parameters.of(statement)
+                        .add(timeout.toMillis())
+                        .add(entity.no())
+                        .add(entity.version());
+                try (ResultSet locked = statement.executeQuery()) {
+                    return locked.next() && work.call();
+                }
+            }
         });
     }
 

@@ -56,6 +56,7 @@ class AuditScenariosTest extends VirtualScene {
         private long reads;
         private long listings;
         private boolean repeatsKeys;
+        private boolean losesRepairs;
 
         @Override
         public Outcome apply(Event event) {
@@ -107,7 +108,7 @@ class AuditScenariosTest extends VirtualScene {
             beforeRepair.run();
             boolean unchanged =
                     Objects.equals(values.get(repair.key().id()), repair.found().content());
-            if (unchanged) {
+            if (unchanged && !losesRepairs) {
                 values.compute(repair.key().id(), (id, old) -> repair.content());
             }
             return unchanged;
@@ -485,6 +486,18 @@ class AuditScenariosTest extends VirtualScene {
         assertThat(pass(fanout).repairRefusal().orElseThrow()).contains("two types have the same key");
         assertThat(summary(fanout).repaired()).isZero();
         assertThat(store.values).containsEntry("a", "1");
+    }
+
+    @Test
+    void a_repair_counts_only_once_it_is_read_back() {
+        table.rows.put("a", "1");
+        store.losesRepairs = true;
+        Fanout<MemoryTransaction> fanout = shadow(BRISK.repairUpTo(5).interval(HOUR));
+        assertThat(await(fanout, 1).repaired()).isZero();
+        assertThat(summary(fanout).repairRefusal().orElseThrow()).contains("still wrong after its repair");
+
+        store.losesRepairs = false;
+        assertThat(pass(fanout).repaired()).isOne();
     }
 
     @Test

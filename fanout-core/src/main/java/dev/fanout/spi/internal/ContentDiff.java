@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.internal.audit;
+package dev.fanout.spi.internal;
 
 import dev.fanout.spi.Causes;
 import java.math.BigDecimal;
@@ -19,9 +19,11 @@ import tools.jackson.core.exc.StreamReadException;
 import tools.jackson.core.json.JsonFactory;
 
 /** Compares two contents: as JSON values if both are JSON, and otherwise as text. */
-final class ContentDiff {
+public final class ContentDiff {
 
-    private static final int MAX_FIELDS = 20;
+    /** The most paths that a comparison returns. */
+    public static final int MAX_FIELDS = 20;
+
     private static final int MAX_PATH = 200;
 
     /** MUST NOT use databind, which does not link with the older jackson-annotations of Spring Boot 3.5. */
@@ -30,20 +32,32 @@ final class ContentDiff {
     private ContentDiff() {}
 
     /** Returns the paths of the first differing fields; none if the contents are equal. */
-    static List<String> fields(String expected, String actual) {
+    public static List<String> fields(String expected, String actual) {
         if (expected.equals(actual)) {
             return List.of();
         }
         try {
-            Object left = parse(expected);
-            Object right = parse(actual);
-            List<String> paths = new ArrayList<>();
-            if (!Objects.equals(left, right)) {
-                compare("$", left, right, paths);
-            }
-            return paths;
+            return fieldsOfValues(parse(expected), parse(actual));
         } catch (JacksonException | NumberFormatException notJson) {
             return List.of("$");
+        }
+    }
+
+    /** Compares two results of {@link #value}. */
+    public static List<String> fieldsOfValues(@Nullable Object expected, @Nullable Object actual) {
+        List<String> paths = new ArrayList<>();
+        if (!Objects.equals(expected, actual)) {
+            compare("$", expected, actual, paths);
+        }
+        return paths;
+    }
+
+    /** Parses JSON into maps, lists, strings, booleans and decimals. Returns other text unchanged. */
+    public static @Nullable Object value(String text) {
+        try {
+            return parse(text);
+        } catch (JacksonException | NumberFormatException notJson) {
+            return text;
         }
     }
 

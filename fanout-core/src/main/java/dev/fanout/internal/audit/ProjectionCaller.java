@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.audit;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.DeliveryContext;
+import dev.fanout.Event;
+import dev.fanout.Outcome;
+import dev.fanout.internal.runtime.ContextCalls;
+import dev.fanout.internal.runtime.FailureText;
+import dev.fanout.internal.topology.EngineConfig;
+import dev.fanout.internal.topology.LazyGenerationProjection;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.AuditRecords;
+import dev.fanout.spi.internal.AuditRecords.EntityState;
+import dev.fanout.spi.internal.AuditedTable;
+import dev.fanout.spi.internal.DeliveryScope;
+import java.io.Flushable;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** Calls a child's projection for a repair, with the interceptors and the tenant's context of a delivery. */
+final class ProjectionCaller<T> {
+
+    /** Makes the store roll back a dry run. */
+    private static final class Rollback extends RuntimeException {
+        private static final long serialVersionUID = 1;
+    }
+
+    private final Store<T> store;
+    private final EngineConfig<T> config;
+    private final Function<String, ChildSpec<T>> children;
+    private final UnaryOperator<ChildSpec<T>> interceptors;
+
+    ProjectionCaller(
+            Store<T> store,
+            EngineConfig<T> config,
+            Function<String, ChildSpec<T>> children,
+            UnaryOperator<ChildSpec<T>> interceptors) {
+        this.store = store;
+        this.config = config;
+        this.children = children;
+        this.interceptors = interceptors;
+    }
+
+    AuditedTable.Redelivery redelivery(Target target, EntityState entity, Event event, boolean expectedFromEvent) {
+        ChildSpec<T> child = LazyGenerationProjection.of(
+                children.apply(target.child().child()), target.child().generation());
+        return new Call(child, entity, event.asReplayed(), expectedFromEvent);
+    }
+
+    private final class Call implements AuditedTable.Redelivery {
+        private final ChildSpec<T> child;
+        private final EntityState entity;
+        private final Event event;
+        private final boolean expectedFromEvent;
+
+        Call(ChildSpec<T> child, EntityState entity, Event event, boolean expectedFromEvent) {
+            this.child = child;
+            this.entity = entity;
+            this.event = event;
+            this.expectedFromEvent = expectedFromEvent;
+        }
+
+        @Override
+        public boolean isExpectedFromEvent() {
+            return expectedFromEvent;
+        }
+
+        @Override
+        public boolean hasWholeState() {
+            return expectedFromEvent || child.isLatestOnly();
+        }
+
+        @Override
+        public boolean isTransactional() {
+            return child.transactional() != null;
+        }
+
+        @Override
+        public void dryRun(AuditedTable.DryRun work) throws Exception {
+            LazyGenerationProjection.openTables(child);
+            try {
+                inTenantContext(() -> {
+                    // This is the store's transaction for a projection without a checkpoint. Frameworks can join it.
+                    store.resetProjection(tx -> {
+                        work.in(tx);
+                        throw new Rollback();
+                    });
+                    return true;
+                });
+            } catch (Rollback expected) {
+                // The work has succeeded.
+            }
+        }
+
+        @Override
+        public boolean exclusively(Callable<Boolean> work) throws Exception {
+            return AuditRecords.of(store)
+                    .orElseThrow()
+                    .whileUnchanged(entity, config.settings().handlerTimeout(), work);
+        }
+
+        @Override
+        public Optional<String> deliver(@Nullable Object tx) throws InterruptedException {
+            try {
+                List<Outcome> outcomes = DeliveryScope.call(true, () -> Optional.of(event), null, () -> apply(tx));
+                Outcome outcome = outcomes.isEmpty() ? null : outcomes.get(0);
+                if (outcome instanceof Outcome.Failed failed) {
+                    return Optional.of(FailureText.summary(failed.cause()));
+                }
+                return outcome == null || !outcome.acknowledged() ? Optional.of("not acknowledged") : Optional.empty();
+            } catch (InterruptedException timeout) {
+                throw timeout;
+            } catch (Exception | AssertionError failure) {
+                return Optional.of(FailureText.summary(failure));
+            }
+        }
+
+        @SuppressWarnings("unchecked") // the handle comes from dryRun
+        private List<Outcome> apply(@Nullable Object tx) throws Exception {
+            ChildSpec<T> intercepted = interceptors.apply(child);
+            if (tx == null) {
+                return inTenantContext(
+                        () -> Objects.requireNonNull(intercepted.projection()).apply(List.of(event)));
+            }
+            List<Outcome> outcomes =
+                    Objects.requireNonNull(intercepted.transactional()).apply(List.of(event), (T) tx);
+            if (tx instanceof Flushable buffered) {
+                buffered.flush();
+            }
+            return outcomes;
+        }
+
+        private <R> R inTenantContext(Callable<R> code) throws Exception {
+            DeliveryContext tenants = config.deliveryContext(child.name());
+            return tenants == null
+                    ? code.call()
+                    : ContextCalls.callAndClose(
+                            ContextCalls.open(tenants, event.entity().tenant()), code);
+        }
+    }
+}

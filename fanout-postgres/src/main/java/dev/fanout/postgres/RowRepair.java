@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres;
+
+import dev.fanout.AuditedStore.Entry;
+import dev.fanout.AuditedStore.Repair;
+import dev.fanout.Event;
+import dev.fanout.postgres.QueryRow.Snapshot;
+import dev.fanout.postgres.QueryShape.Column;
+import dev.fanout.spi.internal.AuditedTable.Redelivery;
+import dev.fanout.spi.internal.AuditedTable.Refusal;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Repairs one row of an audited table, in one of three ways.
+ *
+ * <ul>
+ *   <li>An external projection must be idempotent, so it receives the last event again. Appends to the entity wait meanwhile, or
+ *       that event could overwrite a newer one.
+ *   <li>A transactional projection need not be idempotent. It runs in a transaction that is rolled back, and only the row that
+ *       it produced is written. So its counters, its other tables and its appends are not repeated.
+ *   <li>The expected content is written directly in shadow mode, and where it determines the whole row but no event restores it.
+ * </ul>
+ */
+final class RowRepair {
+
+    private static final String REBUILD = "rebuild the child";
+
+    private final QueryReader reader;
+    private final QueryRow row;
+    private final QueryShape shape;
+    private final Repair repair;
+    private final ColumnMapping mapping;
+
+    /** The row as the projection wrote it; null while it has not. */
+    private @Nullable Snapshot produced;
+
+    private String whyNotProduced = "no stored event has the row's whole state; append one, or " + REBUILD;
+
+    RowRepair(QueryReader reader, QueryRow row, Repair repair) {
+        this.reader = reader;
+        this.row = row;
+        this.shape = row.shape();
+        this.repair = repair;
+        this.mapping = new ColumnMapping(shape, Objects.toString(repair.content(), ""));
+    }
+
+    /** Writes the expected content, or removes the row. */
+    boolean directly() {
+        String content = repair.content();
+        if (content == null) {
+            return reader.call(true, (tx, current) -> {
+                List<QueryReader.Row> rows = lock(tx);
+                return isAsFound(rows) && (rows.isEmpty() || row.delete(tx));
+            });
+        }
+        mapping.requireFit(reader.query());
+        mapping.requireFieldsFor(reader.query(), repair.found().content());
+        return write((tx, current) -> row.valuesOf(tx, content, repair.gateVersion()));
+    }
+
+    /** Lets the projection compute the row. The function returns the content that follows from an event alone. */
+    boolean throughProjection(@Nullable Redelivery redelivery, Function<Event, @Nullable String> content)
+            throws Exception {
+        mapping.requireFit(reader.query());
+        List<String> undetermined = new ArrayList<>(mapping.columnsWithoutField());
+        shape.uncompared().forEach(column -> undetermined.add(column.name()));
+        boolean isDetermined = undetermined.isEmpty() && !shape.all().isPartialView();
+        if (redelivery != null && (redelivery.isExpectedFromEvent() || !isDetermined)) {
+            Event event = Objects.requireNonNull(repair.event());
+            if (redelivery.isTransactional()) {
+                redelivery.dryRun(tx -> {
+                    if (tx instanceof Connection connection) {
+                        dryRun(connection, redelivery, event);
+                    }
+                });
+                if (!isStillAsFound()) {
+                    return false;
+                }
+            } else if ((redelivery.hasWholeState()
+                            || mapping.differences(content.apply(event)).isEmpty())
+                    && !redelivery.exclusively(() -> redeliver(redelivery, event))) {
+                return false;
+            }
+            Snapshot result = produced;
+            if (result != null) {
+                requireExpected(
+                        result.content(),
+                        "the projection writes",
+                        redelivery.isExpectedFromEvent()
+                                ? "return what it writes from AuditQuery.store(event -> ..), or correct the projection; if it sets those columns only on insert, delete the row and repair again"
+                                : "append an event with the current state, or " + REBUILD);
+                return !redelivery.isTransactional()
+                        || redelivery.exclusively(() -> write((tx, current) -> result.values()));
+            }
+        }
+        if (!isDetermined) {
+            throw refusal("only the projection can compute "
+                    + (undetermined.isEmpty()
+                            ? "the columns that the view leaves out"
+                            : "the columns " + ColumnMapping.names(undetermined))
+                    + ", but " + whyNotProduced);
+        }
+        return redelivery == null ? directly() : redelivery.exclusively(this::directly);
+    }
+
+    private boolean redeliver(Redelivery redelivery, Event event) throws InterruptedException {
+        if (!isStillAsFound()) {
+            return false;
+        }
+        Snapshot before = read();
+        if (!deliver(redelivery, null)) {
+            return true;
+        }
+        Snapshot after = read();
+        if (!after.equals(before)) {
+            produced = after;
+        } else if (before.exists()) {
+            VersionGuard guard = new VersionGuard(row, event);
+            List<String> counters = guard.possibleCounters(before);
+            if (!counters.isEmpty()) {
+                throw refusal("the projection ignores the repeated event, and forcing it could count twice in "
+                        + ColumnMapping.names(counters) + "; " + REBUILD
+                        + ", or if those columns are no counters, delete the row and repair again");
+            }
+            Snapshot lowered = reader.call(true, (tx, current) -> guard.lower(tx, before));
+            boolean isWritten;
+            try {
+                isWritten = !lowered.equals(before) && deliver(redelivery, null) && !read().equals(lowered);
+            } finally {
+                after = reader.call(true, (tx, current) -> guard.restore(tx, before, lowered));
+            }
+            produced = isWritten ? after : null;
+        }
+        return true;
+    }
+
+    /** Applies the event twice. A column that changes again accumulates, so the last event cannot restore it. */
+    private void dryRun(Connection tx, Redelivery redelivery, Event event) throws SQLException, InterruptedException {
+        if (shape.all().isPartialView()) {
+            whyNotProduced = "the repair cannot write them; audit the table itself, or " + REBUILD;
+            return;
+        }
+        lock(tx);
+        Snapshot before = row.read(tx);
+        Snapshot first = apply(tx, redelivery, event, before);
+        if (first == null) {
+            return;
+        }
+        Snapshot second = Objects.requireNonNullElse(apply(tx, redelivery, event, first), first);
+        List<Column> accumulating = shape.uncompared().stream()
+                .filter(column -> !shape.all().type(column).isTimestamp())
+                .filter(column -> !Objects.equals(
+                        first.values().get(column), second.values().get(column)))
+                .toList();
+        if (before.exists()) {
+            accumulating.forEach(first.values()::remove);
+            first.values().entrySet().removeAll(before.values().entrySet());
+        } else if (!accumulating.isEmpty() && event.version() > 1) {
+            throw refusal("the columns "
+                    + ColumnMapping.names(
+                            accumulating.stream().map(Column::name).toList()) + " depend on earlier events; "
+                    + REBUILD);
+        }
+        produced = first;
+    }
+
+    /** Returns the row after a transactional delivery, or null if the projection did not write it. */
+    private @Nullable Snapshot apply(Connection tx, Redelivery redelivery, Event event, Snapshot before)
+            throws SQLException, InterruptedException {
+        if (!deliver(redelivery, tx)) {
+            return null;
+        }
+        Snapshot after = row.read(tx);
+        if (!after.equals(before)) {
+            return after;
+        }
+        VersionGuard guard = new VersionGuard(row, event);
+        Snapshot lowered = guard.lower(tx, before);
+        return deliver(redelivery, tx) && !row.read(tx).equals(lowered) ? guard.restore(tx, before, lowered) : null;
+    }
+
+    /** Returns false if the projection failed. */
+    private boolean deliver(Redelivery redelivery, @Nullable Connection tx) throws InterruptedException {
+        String remedy = (repair.found().content() == null ? "" : "delete the row and repair again, or ") + REBUILD;
+        Optional<String> failure = redelivery.deliver(tx);
+        whyNotProduced = failure.map(why -> "it fails on the repeated event (" + why + "); ")
+                        .orElse("it ignores the repeated event; ")
+                + remedy;
+        return failure.isEmpty();
+    }
+
+    /** Writes the row if it is still as found, and commits only if it then has the expected content. */
+    private boolean write(QueryReader.Work<Map<Column, @Nullable String>> values) {
+        return reader.call(true, (tx, current) -> {
+            List<QueryReader.Row> rows = lock(tx);
+            if (!isAsFound(rows) || (rows.size() > 1 && !row.delete(tx))) {
+                return false;
+            }
+            boolean isWritten =
+                    rows.size() == 1 ? row.update(tx, values.run(tx, shape)) : row.insert(tx, values.run(tx, shape));
+            if (isWritten) {
+                requireExpected(
+                        entry(lock(tx)).content(),
+                        "the table stores",
+                        "check its column types and triggers, and expect what it stores");
+            }
+            return isWritten;
+        });
+    }
+
+    private void requireExpected(@Nullable String content, String actor, String remedy) {
+        List<String> fields = mapping.differences(content);
+        if (!fields.isEmpty()) {
+            throw refusal(
+                    actor + " other values than the audit expects in " + ColumnMapping.names(fields) + "; " + remedy);
+        }
+    }
+
+    private Snapshot read() {
+        return reader.call(false, (tx, current) -> row.read(tx));
+    }
+
+    private List<QueryReader.Row> lock(Connection tx) throws SQLException {
+        return QueryReader.find(tx, shape, List.of(row.key()), true, true);
+    }
+
+    private Entry entry(List<QueryReader.Row> rows) {
+        return rows.isEmpty()
+                ? new Entry(repair.key().id(), null)
+                : QueryStore.entries(rows).get(0);
+    }
+
+    private boolean isStillAsFound() {
+        return reader.call(true, (tx, current) -> isAsFound(lock(tx)));
+    }
+
+    private boolean isAsFound(List<QueryReader.Row> rows) {
+        Entry now = entry(rows);
+        return Objects.equals(now.content(), repair.found().content())
+                && Objects.equals(now.revision(), repair.found().revision());
+    }
+
+    private Refusal refusal(String why) {
+        return QueryShape.refusal(reader.query(), why);
+    }
+}

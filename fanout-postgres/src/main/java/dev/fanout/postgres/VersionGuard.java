@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres;
+
+import dev.fanout.Event;
+import dev.fanout.postgres.QueryRow.Snapshot;
+import dev.fanout.postgres.QueryShape.Column;
+import java.math.BigDecimal;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Lowers a row's version for one delivery, because an upsert with a version guard ignores an event that it has applied. */
+record VersionGuard(QueryRow row, Event event) {
+
+    /** Returns the row with its lowered version. */
+    Snapshot lower(Connection tx, Snapshot before) throws SQLException {
+        Map<Column, @Nullable String> lowered = new HashMap<>();
+        for (Column column : columns(before)) {
+            String stored = before.values().get(column);
+            long previous =
+                    (Long.toString(event.gateVersion()).equals(stored) ? event.gateVersion() : event.version()) - 1;
+            if (stored == null || new BigDecimal(stored).longValue() > previous) {
+                lowered.put(column, Long.toString(previous));
+            }
+        }
+        row.update(tx, lowered);
+        return row.read(tx);
+    }
+
+    /** Undoes {@link #lower} in the columns that the projection has not written, and returns the row. */
+    Snapshot restore(Connection tx, Snapshot before, Snapshot lowered) throws SQLException {
+        Snapshot now = row.read(tx);
+        Map<Column, @Nullable String> original = new HashMap<>();
+        for (Column column : columns(before)) {
+            if (Objects.equals(now.values().get(column), lowered.values().get(column))) {
+                original.put(column, before.values().get(column));
+            }
+        }
+        row.update(tx, original);
+        return row.read(tx);
+    }
+
+    /** Returns the uncompared numbers besides the version. The guard may be all that keeps them from counting an event twice. */
+    List<String> possibleCounters(Snapshot stored) {
+        List<Column> versions = columns(stored);
+        return row.shape().uncompared().stream()
+                .filter(column -> row.shape().all().type(column).isNumber() && !versions.contains(column))
+                .map(Column::name)
+                .toList();
+    }
+
+    /** Without a declared version column, takes those named like one, or else those that hold the event's version. */
+    private List<Column> columns(Snapshot stored) {
+        QueryShape shape = row.shape();
+        List<Column> numbers = stored.values().keySet().stream()
+                .filter(column -> shape.all().type(column).isInteger())
+                .toList();
+        List<Column> named = numbers.stream()
+                .filter(column -> shape.version() == null
+                        ? column.name().toLowerCase(Locale.ROOT).contains("version")
+                        : column.equals(shape.version()))
+                .toList();
+        List<String> versions = List.of(Long.toString(event.version()), Long.toString(event.gateVersion()));
+        return !named.isEmpty()
+                ? named
+                : numbers.stream()
+                        .filter(shape.uncompared()::contains)
+                        .filter(column ->
+                                versions.contains(String.valueOf(stored.values().get(column))))
+                        .toList();
+    }
+}
