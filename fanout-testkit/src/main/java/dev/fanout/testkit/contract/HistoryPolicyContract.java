@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import dev.fanout.HistoryPolicy;
+import dev.fanout.Rebuild.Form;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Cursors.Parking;
 import dev.fanout.spi.FencedException;
+import dev.fanout.spi.History.Order;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.internal.HistoryPolicies;
@@ -76,6 +78,21 @@ abstract class HistoryPolicyContract<T> extends QueueFixture<T> {
         store.retention().remove(retention, assets(0), 0, later, 100);
 
         assertThat(prune(latest)).isEqualTo(new Batch(0, 0, false, Set.of("search", "table", QUEUE)));
+    }
+
+    @Test
+    void the_total_of_a_rebuild_omits_pruned_events() {
+        policies.setPolicy(stream, HistoryPolicy.latest());
+        passAndExpire();
+        long pruned = prune(latest).events();
+
+        store.history().begin(new Order("search", Form.IN_PLACE, false, false, "00000000000000d1"));
+
+        assertThat(store.history()
+                        .rebuild(store.leases().survey().layout().rebuilds().get(0))
+                        .orElseThrow()
+                        .total())
+                .isEqualTo(records.size() - pruned);
     }
 
     @Test

@@ -168,9 +168,9 @@ final class EntityTable {
         return names.keySet().stream().mapToLong(Long::longValue).max().orElse(0);
     }
 
-    /** Returns the number of events ever committed. */
+    /** Returns the number of events in the history. */
     long events() {
-        return rows.values().stream().mapToLong(EntityRow::version).sum();
+        return events.values().stream().mapToLong(Map::size).sum();
     }
 
     /** Returns the entities in a number range, in ascending order. */

@@ -1,7 +1,10 @@
--- Counts the events in the history as the sum of all entity versions, less pruned events. From ten million entities on, it uses
--- the planner's estimate: the total is only displayed and must not delay the rebuild.
+-- Counts the events in the history. Until some are pruned, that is the sum of all entity versions. Where it would read over ten million
+-- rows, it uses the planner's estimate: the total is only displayed and must not delay the rebuild.
 -- Parameters: none
--- Reads: entity, all of it, unless it is huge: once for each rebuild · Locks: nothing
-select case when (select c.reltuples from pg_catalog.pg_class c where c.oid = '${schema}.entity'::regclass) > 10000000
-            then (select greatest(c.reltuples, 0)::bigint from pg_catalog.pg_class c where c.oid = '${schema}.event'::regclass)
+-- Reads: entity or event, all of it, unless it is huge: once for each rebuild; pruned, stream (small) · Locks: nothing
+select case when (case when p.pruned then e.reltuples else n.reltuples end) > 10000000 then greatest(e.reltuples, 0)::bigint
+            when p.pruned then (select count(*) from ${schema}.event)
             else (select coalesce(sum(t.version), 0)::bigint from ${schema}.entity t) end
+  from (select exists (select from ${schema}.pruned) or exists (select from ${schema}.stream s where s.history <> 'all') as pruned) p
+  join pg_catalog.pg_class e on e.oid = '${schema}.event'::regclass
+  join pg_catalog.pg_class n on n.oid = '${schema}.entity'::regclass
