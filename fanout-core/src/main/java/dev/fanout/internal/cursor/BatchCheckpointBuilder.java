@@ -64,13 +64,15 @@ final class BatchCheckpointBuilder<T> implements CheckpointBuilder {
                 to, counts(from), plan.gates(), parking, childRuntime.forwarded(plan.acknowledged()), plan.last());
     }
 
-    /** Counts dispositions. An expired record is not lost if it is parked or was settled ahead of the cursor. */
     private Counts counts(long from) {
         Counts counts = plan.counts(from);
-        if (counts.lost() == 0) {
-            return counts;
-        }
-        Counts before = cursorState.aheadBefore(plan.first());
+        return counts.lost() == 0
+                ? counts
+                : excludeSettled(counts, cursorState.aheadBefore(plan.first()), parkedBefore);
+    }
+
+    /** Corrects the counts of a gap. A missing record is not lost if it is parked or was settled ahead of the cursor. */
+    static Counts excludeSettled(Counts counts, Counts before, long parkedBefore) {
         long parked = Math.min(counts.lost() - before.sum(), parkedBefore);
         return counts.plus(before).plus(new Counts(0, 0, 0, 0, parked, 0, -parked - before.sum()));
     }

@@ -97,6 +97,9 @@ final class BatchPipeline<T> {
         Selection selection = select();
         if (selection.records().isEmpty()) {
             pacer.recordBatch(false);
+            if (selection.dueIn().isEmpty() && skipDeletedEvents()) {
+                return NextStep.NOW;
+            }
             return selection.dueIn().map(pacer::sleep).map(NextStep::after).orElse(NextStep.ON_SIGNAL);
         }
         if (pacer.tryLinger(selection.records().size(), batchSelector.limit())) {
@@ -117,6 +120,16 @@ final class BatchPipeline<T> {
         batchSelector.recordDuration(selection, attempt, nanos);
         deliveryOrder.recordOverhead(nanos - attempt.deliveryNanos());
         return scheduleNext(plannedBatch, attempt, stepProgress);
+    }
+
+    /** A batch passes the gap before it. This passes a gap that reaches the head, or that is longer than a batch. */
+    private boolean skipDeletedEvents() {
+        long position = cursorState.cursor().position();
+        long readable = batchSelector.firstReadable(position);
+        if (readable > position) {
+            checkpointer.skipTo(readable, parkedRedelivery.parkedUpTo(readable));
+        }
+        return readable > position;
     }
 
     private Selection select() {

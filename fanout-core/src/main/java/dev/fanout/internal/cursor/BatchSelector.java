@@ -185,6 +185,10 @@ final class BatchSelector {
         batchSizer.shrink();
     }
 
+    long firstReadable(long position) {
+        return partitionReader.firstReadable(position);
+    }
+
     RecordSourceKind source() {
         return partitionReader.source();
     }

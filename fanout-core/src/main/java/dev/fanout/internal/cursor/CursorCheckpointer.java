@@ -9,11 +9,15 @@ import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Blocked;
+import dev.fanout.spi.Cursors.Counts;
+import dev.fanout.spi.Cursors.Parking;
 import dev.fanout.spi.Log;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.StreamPartition;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -103,6 +107,18 @@ final class CursorCheckpointer<T> {
         } else if (!defer || !scheduler.tryDefer(pending)) {
             flush();
         }
+    }
+
+    /** Moves the cursor past missing records, and counts them as lost. */
+    void skipTo(long position, long parkedBefore) {
+        flush();
+        Counts missing =
+                new Counts(0, 0, 0, 0, 0, 0, position - cursorState.cursor().position());
+        Counts counts = BatchCheckpointBuilder.excludeSettled(missing, cursorState.aheadBefore(position), parkedBefore);
+        Advance checkpoint =
+                cursorState.checkpoint(position, counts, Map.of(), Parking.NONE, List.of(), Optional.empty());
+        cursorState.write(checkpoint);
+        onCheckpoint.accept(checkpoint, List.of());
     }
 
     /** Returns whether a checkpoint neither parks nor loses a record. */

@@ -7,7 +7,9 @@ import dev.fanout.spi.Parked;
 import dev.fanout.spi.Queues;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.ErasureEvidence;
+import dev.fanout.spi.internal.LogHeads;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -25,7 +27,8 @@ public record CursorStoreAccess<T>(
         Queues queues,
         Supplier<Instant> clock,
         RecordSourceKind source,
-        ErasureEvidence erasureEvidence) {
+        ErasureEvidence erasureEvidence,
+        Optional<LogHeads> logHeads) {
 
     /** Creates the access to a store that keeps no evidence for erasures. */
     public CursorStoreAccess(
@@ -35,7 +38,7 @@ public record CursorStoreAccess<T>(
             Queues queues,
             Supplier<Instant> clock,
             RecordSourceKind source) {
-        this(log, cursors, parked, queues, clock, source, ErasureEvidence.NONE);
+        this(log, cursors, parked, queues, clock, source, ErasureEvidence.NONE, Optional.empty());
     }
 
     /** Returns the stores for reading the published log with the stored cursors. */
@@ -47,12 +50,20 @@ public record CursorStoreAccess<T>(
                 store.queues(),
                 store.retention()::now,
                 RecordSourceKind.LOG,
-                ErasureEvidence.of(store));
+                ErasureEvidence.of(store),
+                store.extension(LogHeads.class));
     }
 
     /** Returns a copy that reads a sequential source, such as the history, in place of the log. */
     public CursorStoreAccess<T> paged(Log pages, Cursors<T> pagedCursors) {
         return new CursorStoreAccess<>(
-                pages, pagedCursors, parked, queues, clock, RecordSourceKind.HISTORY, erasureEvidence);
+                pages,
+                pagedCursors,
+                parked,
+                queues,
+                clock,
+                RecordSourceKind.HISTORY,
+                erasureEvidence,
+                Optional.empty());
     }
 }

@@ -62,6 +62,7 @@ public final class LogCache {
         private long notificationCount;
         private long tail = -1;
         private long tailAsOf = -1;
+        private long surveyedHead;
         /** Whether a reader, including a lookahead, has reached the tail since the last publication. */
         private boolean awaited;
     }
@@ -143,6 +144,7 @@ public final class LogCache {
     public void onLogAdvanced(StreamPartition at, long head) {
         synchronized (this) {
             CachedPartition partition = cachedPartition(at);
+            partition.surveyedHead = head;
             if (partition.tail < head) {
                 partition.notificationCount++;
             }
@@ -152,6 +154,11 @@ public final class LogCache {
                 cacheReader.onLogAdvanced();
             }
         }
+    }
+
+    /** Returns the head that {@link #onLogAdvanced} received last. */
+    synchronized long surveyedHead(StreamPartition at) {
+        return cachedPartition(at).surveyedHead;
     }
 
     /** Notifies all readers that the log may have grown. */

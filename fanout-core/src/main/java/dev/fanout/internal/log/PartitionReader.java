@@ -8,6 +8,7 @@ import dev.fanout.spi.Log;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.LogHeads;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -28,6 +29,7 @@ public final class PartitionReader {
     private final StreamPartition partition;
     private final Duration delay;
     private final Log log;
+    private final Optional<LogHeads> logHeads;
     private final LogCache logCache;
     private final ReplayedRecordMarker replayedRecordMarker;
     private final Supplier<Instant> clock;
@@ -55,6 +57,7 @@ public final class PartitionReader {
         this.partition = partition;
         this.delay = attachment.delay();
         this.log = cursorStoreAccess.log();
+        this.logHeads = cursorStoreAccess.logHeads();
         this.logCache = logCache;
         this.clock = cursorStoreAccess.clock();
         this.source = cursorStoreAccess.source();
@@ -96,6 +99,16 @@ public final class PartitionReader {
                         : readThroughCache(position, limit, bytes));
         boolean isRemoved = !next.records().isEmpty() && next.records().get(0).position() > position;
         return isRemoved ? new Log.Slab(List.of(), Optional.empty()) : next;
+    }
+
+    /**
+     * Returns where to continue after an empty read. That is a later position only if someone has deleted the events of the
+     * records before it. Needs no query at the head.
+     */
+    public long firstReadable(long position) {
+        return logHeads.isPresent() && position < logCache.surveyedHead(partition)
+                ? logHeads.get().firstReadable(partition, position)
+                : position;
     }
 
     private Log.Slab marked(Log.Slab batch) {

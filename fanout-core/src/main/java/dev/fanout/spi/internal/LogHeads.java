@@ -2,6 +2,7 @@
 package dev.fanout.spi.internal;
 
 import dev.fanout.spi.Layout.PartitionSet;
+import dev.fanout.spi.StreamPartition;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -67,4 +68,7 @@ public interface LogHeads {
      * @return the highest erased version of each entity that has one from there on
      */
     Map<Long, Long> erasedUpTo(Map<Long, Long> from);
+
+    /** Returns the first position from {@code from} on whose event exists, or else the head. Never returns less than {@code from}. */
+    long firstReadable(StreamPartition partition, long from);
 }

@@ -28,6 +28,15 @@ abstract class LogHeadContract<T> extends AttachmentFixture<T> {
     }
 
     @Test
+    void no_position_of_an_intact_log_is_skipped() throws Exception {
+        publishThree();
+
+        for (long position = 0; position <= 4; position++) {
+            assertThat(heads.firstReadable(assets(0), position)).isEqualTo(position);
+        }
+    }
+
+    @Test
     void a_snapshot_shows_the_heads_and_changes_with_an_erasure_and_a_restore() throws Exception {
         publishThree();
         Snapshot before = heads.heads("assets").orElseThrow();

@@ -130,4 +130,12 @@ final class MemoryLog implements Log, LogHeads {
                 .findFirst()
                 .map(row -> row.event(storeConfig.codec())));
     }
+
+    @Override
+    public long firstReadable(StreamPartition partition, long from) {
+        return read(partition, from, 1, 1, Duration.ZERO).records().stream()
+                .mapToLong(LogRecord::position)
+                .findFirst()
+                .orElse(from);
+    }
 }

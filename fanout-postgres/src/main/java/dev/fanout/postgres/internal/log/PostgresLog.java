@@ -83,15 +83,19 @@ public final class PostgresLog implements Log, LogHeads {
         int dueInColumn = delayed ? rows.findColumn("due_in") : 0;
         List<LogRecord> records = new ArrayList<>();
         Duration dueIn = null;
+        boolean eventDeleted = false;
         while (rows.next()) {
             long wait = delayed ? rows.getLong(dueInColumn) : 0;
             if (delayed && !rows.wasNull()) {
                 dueIn = Duration.of(wait, ChronoUnit.MICROS);
+            } else if (delayed && rows.getObject("entity_no") == null) {
+                eventDeleted = true;
             } else {
                 records.add(events.record());
             }
         }
-        return new Slab(records, Optional.ofNullable(dueIn));
+        // The cursor must pass a deleted event now, and not sleep until the next one is due.
+        return new Slab(records, eventDeleted ? Optional.empty() : Optional.ofNullable(dueIn));
     }
 
     @Override
@@ -178,6 +182,17 @@ public final class PostgresLog implements Log, LogHeads {
                 }
             } catch (SQLException e) {
                 throw SqlFailures.ofReading("reading an event", e);
+            }
+        });
+    }
+
+    @Override
+    public long firstReadable(StreamPartition partition, long from) {
+        String sql = storeContext.statements().chain("jdbc/plan-by-index", "log/find-readable");
+        return storeContext.connectionRunner().autocommit("finding a readable record", connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                bindPosition(bindPosition(Parameters.of(statement), partition, from), partition, from);
+                return Math.max(from, MultiResults.of(statement).skip(1).number());
             }
         });
     }
