@@ -47,7 +47,8 @@ public interface Queue {
      * @param spec the instance's description
      * @param state the delivery state; if partitions differ, the state that is declared last in {@link State}
      * @param cause the filter function's failure, or null if it is not failing
-     * @param lost the number of records that retention removed before the instance caught up with them. It includes
+     * @param lost the number of records that retention removed before the instance caught up with them, since the
+     *     problem {@code queue_lost_records} was last {@linkplain Fanout#resolve resolved}. It includes
      *     records that do not match its filter, and records that it received before the queue was reattached
      * @param discarded the number of parked events and dead items that were discarded
      */

@@ -78,8 +78,8 @@ final class QueueProblems {
                     name,
                     "an instance of " + name + " may have missed events",
                     "retention removed " + count(queue.lost(), "record") + " before lagging instances read them",
-                    "Find the instance with Queue.instances(..), and repair what its consumer missed. To clear this"
-                            + " warning, let the instance drain, remove it and register it again."));
+                    "Find the instance with Queue.instances(..), and repair what its consumer missed. Then run"
+                            + " `fanout resolve queue_lost_records " + name + "`."));
         }
         String filterFailure = queue.filterFailure();
         if (filterFailure != null) {

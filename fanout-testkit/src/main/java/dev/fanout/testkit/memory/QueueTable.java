@@ -161,6 +161,10 @@ final class QueueTable {
         undoLog.put(discarded, instance, discarded(instance) + 1);
     }
 
+    void acceptLostRecords(String queue) {
+        instances(queue).forEach(row -> undoLog.put(lost, row.no(), 0L));
+    }
+
     long lost(long instance) {
         return lost.getOrDefault(instance, 0L);
     }
