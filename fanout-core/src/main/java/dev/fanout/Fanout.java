@@ -11,6 +11,7 @@ import dev.fanout.internal.admin.DefaultRebuilds;
 import dev.fanout.internal.admin.DefaultRepartition;
 import dev.fanout.internal.admin.EntityHistoryReader;
 import dev.fanout.internal.admin.Eraser;
+import dev.fanout.internal.admin.ProblemLogger;
 import dev.fanout.internal.admin.StreamDeletion;
 import dev.fanout.internal.admin.TenantEventReader;
 import dev.fanout.internal.admin.TimerScheduler;
@@ -69,6 +70,7 @@ public final class Fanout<T> implements AutoCloseable {
 
     Fanout(Engine<T> engine) {
         this.engine = engine;
+        engine.onStatus(new ProblemLogger(engine)::update);
     }
 
     /**

@@ -91,7 +91,7 @@ public interface Projection {
 
     /**
      * Returns the faults of the derived store that do not fail a delivery. fanout shows them in the {@linkplain
-     * Status#problems() status} until this method stops returning them, or for five minutes after the child stops.
+     * Status#problems() status} until this method stops returning them, or for up to 25 seconds after the child stops.
      *
      * <p>fanout calls this on the declared projection about every five seconds, for each partition that this node runs.
      * It must be thread-safe, and must not block: return the result of an earlier check. A projection that wraps another

@@ -14,6 +14,7 @@ import dev.fanout.Status;
 import dev.fanout.Status.Lag;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.State;
+import dev.fanout.internal.cluster.NodeCapabilities;
 import dev.fanout.internal.lag.HandlerOutageStatusStore;
 import dev.fanout.internal.ratelimit.ThrottledChildren;
 import dev.fanout.internal.rebuild.RebuildCoordinator;
@@ -26,6 +27,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -174,6 +176,15 @@ final class ChildProblemFinder {
                     live.isEmpty()
                             ? "Start the application."
                             : "Start a node that declares it. If it is obsolete, run `fanout detach " + name + "`."));
+        }
+        Set<String> required = NodeCapabilities.requiredToRun(child.attachment(), survey.layout());
+        if (live.stream().noneMatch(node -> node.children().containsAll(required))) {
+            return Optional.of(child.delayed(
+                    ProblemKind.UNOWNED,
+                    "has no node",
+                    "the nodes that declare this child cannot run its rebuild or generation",
+                    "Start a node that also declares the upstream children. After a blue/green rebuild, the projection"
+                            + " must implement Generations."));
         }
         Optional<String> failure = child.currentFailure();
         if (failure.isPresent()) {

@@ -4,11 +4,14 @@ package dev.fanout.internal.admin;
 import dev.fanout.DeletionRefusedException;
 import dev.fanout.StreamSpec;
 import dev.fanout.internal.engine.Engine;
+import dev.fanout.internal.lag.DetachedChildProblems;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Attachments.Deletion;
 import dev.fanout.spi.Layout;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Deletes a stream, batch by batch, on the caller's thread.
@@ -34,6 +37,7 @@ public final class StreamDeletion<T> {
         Attachments attachments = engine.requireOpen().attachments();
         checkDeclared(stream);
         int batch = engine.engineConfig().settings().slabRecords();
+        Set<String> deletedChildren = childNames(attachments);
         long removed = 0;
         Deletion answer = attachments.delete(stream, batch);
         while (answer instanceof Deletion.Going going) {
@@ -42,8 +46,19 @@ public final class StreamDeletion<T> {
             answer = attachments.delete(stream, batch);
         }
         refuse(stream, answer);
+        deletedChildren.removeAll(childNames(attachments));
+        DetachedChildProblems.resolve(engine.store(), deletedChildren);
         engine.changed();
         LOG.info("deleted stream={} rows={}", stream, removed);
+    }
+
+    private static Set<String> childNames(Attachments attachments) {
+        Set<String> names = new HashSet<>();
+        for (Attachments.Stored stored : attachments.all()) {
+            names.add(stored.attachment().child());
+            names.addAll(stored.attachment().formerNames());
+        }
+        return names;
     }
 
     private void checkDeclared(String stream) {

@@ -139,10 +139,7 @@ public final class AuditWorker<T> implements Worker {
         if (context.now() >= syncAt || state.hasUnsavedFindings()) {
             state.sync();
             syncAt = context.now() + audit.tick();
-            if (error != null && !failing) {
-                LOG.warn("audit={} cannot run; the problem audit_failing in the status has the cause", audit.name());
-            }
-            failing = error != null;
+            failing = false;
             if (run != null && state.isPassDue(state.progress().epoch())) {
                 return 0;
             }

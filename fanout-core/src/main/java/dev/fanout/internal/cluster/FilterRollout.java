@@ -56,7 +56,6 @@ public final class FilterRollout {
     private static final String MARK_DUE = "mark ";
 
     private static final int MAX_NOTES = 256;
-    private static final Duration PROBLEM_VALIDITY = Duration.ofDays(1);
 
     private final Store<?> store;
     private final @Nullable FilterHistories histories;
@@ -253,7 +252,7 @@ public final class FilterRollout {
                 report(
                         "a process declared a filter that accepts events of type '" + type
                                 + "', but no node runs with it." + " The child now filters these events",
-                        "Nothing, if that release was rolled back for good. Otherwise deploy it, and rebuild the child");
+                        "Unless that release was rolled back for good, deploy it and rebuild the child");
             }
             if (awaited || !notes.containsAll(added)) {
                 // The other filter ceases to be the current one, so that the next process that declares it is awaited
@@ -325,8 +324,9 @@ public final class FilterRollout {
         }
 
         private void report(String cause, String remedy) {
-            LOG.warn("child={} {}. {}", child, cause, remedy);
-            store.distances().report(ProblemKind.FILTER_ROLLOUT.problem(child, cause, remedy), PROBLEM_VALIDITY);
+            String steps = remedy + ". Then run `fanout resolve filter_rollout " + child + "`.";
+            store.distances()
+                    .report(ProblemKind.FILTER_ROLLOUT.problem(child, cause, steps), ProblemKind.UNTIL_RESOLVED);
         }
     }
 }

@@ -140,7 +140,7 @@ public final class NodeCapabilities {
     /**
      * Returns the capabilities needed to run an attachment. A backfill also needs the filters on the delivery path.
      */
-    static Set<String> requiredToRun(Attachment child, Layout layout) {
+    public static Set<String> requiredToRun(Attachment child, Layout layout) {
         Set<String> needs = new TreeSet<>(Set.of(generationCapability(child)));
         if (layout.filling(child).isPresent()) {
             UpstreamChain.upstream(layout, child).forEach(parent -> needs.add(parent.child()));

@@ -2,7 +2,6 @@
 package dev.fanout.internal.cluster;
 
 import dev.fanout.FanoutListener;
-import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Leases.Node;
 import java.time.Duration;
@@ -18,8 +17,6 @@ import java.util.stream.Collectors;
  * process stores its children before it joins, and a restarting process is briefly absent. Not thread-safe.
  */
 public final class UnownedChildMonitor {
-
-    private static final SanitizingLogger LOG = SanitizingLogger.of(UnownedChildMonitor.class);
 
     private final long gracePeriod;
     private final FanoutListener listener;
@@ -41,12 +38,6 @@ public final class UnownedChildMonitor {
         for (String child : unowned) {
             since.putIfAbsent(child, now);
             if (now - since.getOrDefault(child, now) >= gracePeriod && reported.add(child)) {
-                LOG.warn(
-                        "child={} is attached, and no live node can run it: start a process that declares the child and handles all"
-                                + " its event types, or detach the child. For a queue, the process must also register the filter"
-                                + " functions of its instances. After a BESIDE rebuild, the projection must implement Generations."
-                                + " During a rebuild, the process must also declare the upstream children",
-                        child);
                 listener.unowned(child);
             }
         }

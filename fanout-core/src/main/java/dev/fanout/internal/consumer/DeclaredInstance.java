@@ -218,7 +218,7 @@ final class DeclaredInstance {
                 ProblemKind.ITEMS_UNHANDLED,
                 "no running release handles items of the types " + unhandledTypes
                         + ", so they are dead; Queue.depths counts the dead items, and Queue.dead lists them",
-                "After a rollback, deploy the release that handles them, then requeue the dead items. Nothing, if their"
+                "After a rollback, deploy the release that handles them, then requeue the dead items. Discard them if their"
                         + " handler was removed on purpose");
         return Outcome.park("no running release handles items of type '" + event.type() + "'");
     }
@@ -328,8 +328,10 @@ final class DeclaredInstance {
         long now = store.platform().nanoTime();
         Long last = reportedAt.get(kind);
         if (last == null || now - last >= Duration.ofMinutes(1).toNanos()) {
-            LOG.warn("queue={} instance={} {}. {}", queue, spec.id(), cause, remedy);
-            Problem problem = kind.problem(queue, "instance '" + spec.id() + "': " + cause, remedy);
+            Problem problem = kind.problem(
+                    queue,
+                    "instance '" + spec.id() + "': " + cause,
+                    remedy + ". Then run `fanout resolve " + kind.id() + " " + queue + "`.");
             store.distances().report(problem, PROBLEM_VALIDITY);
             reportedAt.put(kind, now);
         }

@@ -86,18 +86,6 @@ public final class CursorReporter implements HangListener {
         Counts now = checkpoint.to().counts().minus(checkpoint.from().counts());
         listener.delivered(child, partition, now.applied(), now.gated(), now.skipped(), now.filtered());
         if (now.lost() > 0) {
-            LOG.warn(
-                    "child={} partition={} lost={} records had been removed before the child received them;"
-                            + " it is marked as in need of a rebuild",
-                    child,
-                    partition,
-                    now.lost());
-            if (checkpoint.attachment().target().isPresent()) {
-                LOG.warn(
-                        "child={} publishes to a stream, which those records never reach: all children below it are marked"
-                                + " as in need of a rebuild, too",
-                        child);
-            }
             listener.lost(child, partition, now.lost());
         }
     }

@@ -40,6 +40,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -528,6 +529,19 @@ public final class Engine<T> {
         if (node != null) {
             node.timerScheduled(dueIn);
         }
+    }
+
+    /** Sets the receiver of each status that the node polls. It receives none while the node stops. */
+    public void onStatus(Consumer<Status> receiver) {
+        lagMonitor.onPoll(status -> {
+            if (isStarted()) {
+                receiver.accept(status);
+            }
+        });
+    }
+
+    private synchronized boolean isStarted() {
+        return started;
     }
 
     /** Reads the current lag of all lanes and children. */

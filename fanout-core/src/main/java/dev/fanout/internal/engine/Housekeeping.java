@@ -119,18 +119,18 @@ final class Housekeeping<T> {
         restoreDetector.onSurvey(incarnation);
     }
 
-    /** Reports the children that are not attached as declared here, and those that no live node can run. */
+    /** Reports the children that are not attached as declared here, those that started late, and those that no live node can run. */
     void checkChildren(Layout layout, List<Node> alive, boolean stopping) {
         declarationDriftMonitor.compare(layout, childRegistry.names());
+        lateStartMonitor.onSurvey(layout, childRegistry.all());
         if (!stopping) { // a node must not raise an alert for its own shutdown
             unownedChildMonitor.compare(layout, alive, node.store().platform().nanoTime());
         }
     }
 
-    /** Starts the drills that are due, reports late starts, and removes rows that belong to no attachment. */
+    /** Starts the drills that are due, and removes rows that belong to no attachment. */
     void sweep() {
         drillScheduler.run();
-        lateStartMonitor.check(node.layout().get(), childRegistry.all());
         if (retentionLease == null) {
             return;
         }

@@ -93,13 +93,6 @@ final class TimerTransaction<T> {
 
     private Retry refusal(Due due, RuntimeException failure) {
         String cause = FailureText.summary(failure);
-        if (due.attempts() == 0) {
-            LOG.warn(
-                    "timer={} of entity={} could not fire and will be tried again cause={}",
-                    due.timer().key().name(),
-                    due.timer().entity(),
-                    cause);
-        }
         return new Retry(due.timer(), refusalBackoff.delay(due.attempts() + 1), cause);
     }
 

@@ -11,7 +11,6 @@ import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.ratelimit.ThrottledChildren;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.Cursors.Counts;
@@ -30,8 +29,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -48,8 +47,6 @@ import java.util.stream.Stream;
  */
 public final class LagMonitor implements Worker {
 
-    private static final SanitizingLogger LOG = SanitizingLogger.of(LagMonitor.class);
-
     /**
      * Keeps an idle engine's cost negligible. The interval is shorter if needed to poll three times per late threshold.
      */
@@ -57,9 +54,6 @@ public final class LagMonitor implements Worker {
 
     /** A failure is stored at once, and further ones at most this often. */
     private static final long STORE_INTERVAL = Duration.ofSeconds(1).toNanos();
-
-    /** How many stuck resources a log message names; the status lists all. */
-    private static final int MAX_LOGGED = 5;
 
     private final Store<?> store;
     private final Supplier<Optional<Layout>> layout;
@@ -79,6 +73,7 @@ public final class LagMonitor implements Worker {
     private final Map<String, State> reported = new HashMap<>();
     private final Map<String, Stall> stalls = new HashMap<>();
 
+    private volatile Consumer<Status> onPoll = status -> {};
     private volatile long pollAt;
     private volatile long storeAt;
 
@@ -128,6 +123,11 @@ public final class LagMonitor implements Worker {
     /** Returns the buffer of failures that this monitor stores for other processes. */
     public PartitionFailureBuffer failureBuffer() {
         return failureBuffer;
+    }
+
+    /** Sets the receiver of each polled status. */
+    public void onPoll(Consumer<Status> receiver) {
+        onPoll = receiver;
     }
 
     /** Discards earlier readings, so that the time for which the node was stopped does not count as a stall. */
@@ -181,22 +181,13 @@ public final class LagMonitor implements Worker {
         handlerOutageStatusStore.clearExpired(platform.nanoTime());
         Map<String, Lag> lags = lags(status.lanes(), status.children());
         reportRemoved(lags.keySet());
-        Map<String, Lag> stuck = new TreeMap<>();
-        Map<String, Lag> moving = new TreeMap<>();
         lags.forEach((resource, lag) -> {
             State before = reported.put(resource, lag.state());
-            if (lag.state() == (before == null ? State.OK : before)) {
-                return;
+            if (lag.state() != (before == null ? State.OK : before)) {
+                listener.lagChanged(resource, lag);
             }
-            if (lag.state() == State.STUCK) {
-                stuck.put(resource, lag);
-            } else if (before == State.STUCK) {
-                moving.put(resource, lag);
-            }
-            listener.lagChanged(resource, lag);
         });
-        warn("stalled or too slow: stuck={} {}", stuck);
-        warn("no longer stuck={} {}", moving);
+        onPoll.accept(status);
     }
 
     /** Reports OK for late resources that no longer exist, or the listener would never see their lag end. */
@@ -207,19 +198,6 @@ public final class LagMonitor implements Worker {
             }
         });
         reported.keySet().retainAll(there);
-    }
-
-    /** Logs one message, however many resources an outage has stopped. */
-    private static void warn(String text, Map<String, Lag> lags) {
-        if (!lags.isEmpty()) {
-            LOG.warn(
-                    text,
-                    lags.size(),
-                    lags.entrySet().stream()
-                            .limit(MAX_LOGGED)
-                            .map(Object::toString)
-                            .toList());
-        }
     }
 
     /** Reads and classifies the current lag. */
@@ -237,7 +215,10 @@ public final class LagMonitor implements Worker {
     public Status classify(Reading reading, Layout current) {
         boolean mayBeLate = reading.places().stream()
                 .anyMatch(place -> place.age().compareTo(limits.late().dividedBy(2)) > 0);
-        return classify(reading, current, mayBeLate ? ThrottledChildren.read(store) : ThrottledChildren.NONE);
+        return classify(
+                DetachedChildProblems.hide(reading, store),
+                current,
+                mayBeLate ? ThrottledChildren.read(store) : ThrottledChildren.NONE);
     }
 
     private synchronized Status classify(Reading reading, Layout current, ThrottledChildren throttled) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.lag;
 
-import dev.fanout.internal.runtime.SanitizingLogger;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
@@ -11,8 +10,6 @@ import java.util.function.BooleanSupplier;
  * count, because an outage has its own warning. Thread-safe.
  */
 final class ListenOutageDetector {
-
-    private static final SanitizingLogger LOG = SanitizingLogger.of(ListenOutageDetector.class);
 
     private final BooleanSupplier connectionLost;
     private final long gracePeriod;
@@ -33,8 +30,6 @@ final class ListenOutageDetector {
             since = OptionalLong.of(now);
         } else if (!reported && now - since.getAsLong() >= gracePeriod) {
             reported = true;
-            LOG.warn("the database answers, but the listener can't connect, so events are found by polling only:"
-                    + " check the server's connection limits and the direct connection that bypasses the pool");
         }
         return reported;
     }

@@ -3,9 +3,11 @@ package dev.fanout.internal.lag;
 
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.spi.Distances;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
@@ -18,17 +20,25 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StallReporter {
     private static final SanitizingLogger LOG = SanitizingLogger.of(StallReporter.class);
-    private static final Duration INTERVAL = Duration.ofSeconds(10);
-    private static final Duration VALIDITY = INTERVAL.multipliedBy(3);
+    private static final Duration INTERVAL = Duration.ofSeconds(5);
 
-    private final Store<?> store;
-    private final Supplier<Optional<Problem>> stall;
+    /** How long a repeated report outlasts the process that made it. */
+    public static final Duration VALIDITY = Duration.ofSeconds(25);
+
+    private final Distances distances;
+    private final Platform platform;
+    private final Supplier<List<Problem>> stall;
     private Platform.@Nullable Timer timer;
     private boolean stopped;
 
     /** Creates a reporter. {@code stall} returns the current problem, and must not block. */
     public StallReporter(Store<?> store, Supplier<Optional<Problem>> stall) {
-        this.store = store;
+        this(store.distances(), store.platform(), () -> stall.get().stream().toList());
+    }
+
+    StallReporter(Distances distances, Platform platform, Supplier<List<Problem>> stall) {
+        this.distances = distances;
+        this.platform = platform;
         this.stall = stall;
     }
 
@@ -50,7 +60,7 @@ public final class StallReporter {
     private synchronized void schedule() {
         try {
             if (!stopped) {
-                timer = store.platform().schedule(INTERVAL, this::poll);
+                timer = platform.schedule(INTERVAL, this::poll);
             }
         } catch (RejectedExecutionException closed) {
             stopped = true;
@@ -59,7 +69,15 @@ public final class StallReporter {
 
     private void poll() {
         try {
-            stall.get().ifPresentOrElse(problem -> store.platform().execute(() -> report(problem)), this::schedule);
+            List<Problem> problems = stall.get();
+            if (problems.isEmpty()) {
+                schedule();
+            } else {
+                platform.execute(() -> {
+                    problems.forEach(this::report);
+                    schedule();
+                });
+            }
         } catch (RejectedExecutionException closed) {
             stop();
         }
@@ -67,11 +85,10 @@ public final class StallReporter {
 
     private void report(Problem problem) {
         try {
-            store.distances().report(problem, VALIDITY);
+            distances.report(problem, VALIDITY);
         } catch (RuntimeException failure) {
             // Other workers report an unreachable database.
             LOG.debug("could not store problem={} subject={}", problem.kind(), problem.subject(), failure);
         }
-        schedule();
     }
 }

@@ -24,16 +24,18 @@ public final class StoreProblemReporter implements Worker {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(StoreProblemReporter.class);
     private static final Duration INTERVAL = Duration.ofSeconds(5);
-    private static final Duration RENEWAL = Duration.ofMinutes(1);
-    private static final Duration VALIDITY = Duration.ofMinutes(5);
+    private static final Duration RENEWAL = Duration.ofSeconds(10);
 
     private final Worker delivery;
     private final Projection projection;
     private final Distances distances;
     private final Platform platform;
 
-    private Set<Problem> reported = Set.of();
-    private long checkAt;
+    /** Repeats the reports while a slow delivery keeps this worker from doing so. */
+    private final StallReporter standIn;
+
+    private volatile Set<Problem> reported = Set.of();
+    private volatile long checkAt;
     private long renewAt;
     private boolean failing;
 
@@ -44,6 +46,10 @@ public final class StoreProblemReporter implements Worker {
         this.platform = platform;
         checkAt = platform.nanoTime();
         renewAt = checkAt;
+        standIn = new StallReporter(
+                distances,
+                platform,
+                () -> platform.nanoTime() - checkAt > INTERVAL.toNanos() ? List.copyOf(reported) : List.of());
     }
 
     /** Wraps the worker of a partition, if the child's declared projection overrides the method. */
@@ -87,18 +93,23 @@ public final class StoreProblemReporter implements Worker {
 
     private void report(Set<Problem> problems) {
         boolean renew = platform.nanoTime() - renewAt >= 0;
-        // Resolve first: a changed problem has the kind and subject of the one that it replaces.
+        // A changed problem is only replaced, so that no reader sees it end.
         for (Problem problem : reported) {
-            if (!problems.contains(problem)) {
+            if (problems.stream()
+                    .noneMatch(other -> other.kind().equals(problem.kind())
+                            && other.subject().equals(problem.subject()))) {
                 distances.resolve(problem.kind(), problem.subject());
             }
         }
         for (Problem problem : problems) {
             if (renew || !reported.contains(problem)) {
-                distances.report(problem, VALIDITY);
+                distances.report(problem, StallReporter.VALIDITY);
             }
         }
         reported = problems;
+        if (!problems.isEmpty()) {
+            standIn.start();
+        }
         if (renew) {
             renewAt = platform.nanoTime() + RENEWAL.toNanos();
         }
@@ -111,6 +122,7 @@ public final class StoreProblemReporter implements Worker {
 
     @Override
     public void finish() {
+        standIn.stop();
         delivery.finish();
     }
 

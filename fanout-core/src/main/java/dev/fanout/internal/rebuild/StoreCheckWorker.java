@@ -114,9 +114,7 @@ final class StoreCheckWorker implements Worker {
         }
         failing = false;
         if (id.isPresent() && !id.get().equals(compared)) {
-            if (store.history().checkStoreId(attachment, id.get()) && repeats) {
-                LOG.warn("child={} needs a rebuild: its store was emptied, recreated or replaced", attachment.child());
-            }
+            store.history().checkStoreId(attachment, id.get());
             compared = id.get();
         }
         finished = !repeats || (id.isEmpty() && compared == null);
@@ -141,7 +139,7 @@ final class StoreCheckWorker implements Worker {
             return;
         }
         if (!failing) {
-            LOG.warn("child={} cannot check whether its store was emptied", attachment.child(), failure);
+            LOG.debug("child={} cannot check whether its store was emptied", attachment.child(), failure);
         }
         failing = true;
         store.distances()

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the streams' history policies, in steps of one batch per {@linkplain HistoryPolicies route}.
@@ -45,6 +46,7 @@ final class HistoryPolicyPruner {
     private HistoryRules rules = new HistoryRules(Map.of());
     private long searched;
     private boolean inPass;
+    private @Nullable Lease adoptedUnder;
 
     HistoryPolicyPruner(Store<?> store, HistoryPolicies policies, Duration pause) {
         this.store = store;
@@ -62,6 +64,10 @@ final class HistoryPolicyPruner {
             waiting.clear();
             searched = 0;
             schedule.restart();
+        }
+        if (rules.prunes() && !lease.equals(adoptedUnder)) {
+            adoptReports();
+            adoptedUnder = lease;
         }
         inPass = rules.prunes() && (policies.summarizeLogs() || scan(lease, now));
         if (!inPass) {
@@ -101,6 +107,25 @@ final class HistoryPolicyPruner {
             }
         }
         return more;
+    }
+
+    /** Takes over the reports of the lease's previous owner, which would otherwise outlast their holds. */
+    private void adoptReports() {
+        for (Status.Problem problem : store.distances().read().problems()) {
+            if (ProblemKind.HISTORY_HELD.is(problem)) {
+                heldSince.put(problem.subject(), reportedIfHeldSince());
+            }
+        }
+    }
+
+    /** Returns whether a hold shows in the status. */
+    boolean hasReported() {
+        return heldSince.values().stream().anyMatch(since -> since - reportedIfHeldSince() <= 0);
+    }
+
+    private long reportedIfHeldSince() {
+        return store.platform().nanoTime()
+                - pause.multipliedBy(PAUSES_BEFORE_REPORT).toNanos();
     }
 
     private void reportHolders() {

@@ -122,7 +122,9 @@ public final class HistoryRetentionWorker implements Worker {
             return NextStep.after(pause); // RetentionWorker gives up the lease
         }
         Duration took = Duration.ofNanos(platform.nanoTime() - started);
-        return NextStep.after(more ? took : rest.compareTo(pause) > 0 ? rest : pause);
+        // Only a pass ends a reported hold.
+        Duration wait = policyPruner != null && policyPruner.hasReported() ? pause.dividedBy(3) : pause;
+        return NextStep.after(more ? took : rest.compareTo(wait) > 0 ? rest : wait);
     }
 
     private void prune(Lease lease, Instant before) {

@@ -22,8 +22,7 @@ import java.util.Set;
  */
 public final class LateStartMonitor {
 
-    /** Three sweeps, so that the report expires soon after the last node that declares the child has stopped. */
-    private static final int VALID_INTERVALS = 90;
+    private static final int SURVEYS_PER_CHECK = 10;
 
     private final Store<?> store;
     private final Duration validFor;
@@ -32,14 +31,19 @@ public final class LateStartMonitor {
     private Map<String, Boolean> lateByEpoch = Map.of();
 
     private Set<String> reported = Set.of();
+    private long surveys;
 
     public LateStartMonitor(Store<?> store, Settings settings) {
         this.store = store;
-        this.validFor = settings.reconcileInterval().multipliedBy(VALID_INTERVALS);
+        Duration twoChecks = settings.reconcileInterval().multipliedBy(2L * SURVEYS_PER_CHECK);
+        this.validFor = twoChecks.plusSeconds(5);
     }
 
     /** Renews the reports for the declared children, and resolves those that no longer apply. */
-    public void check(Layout layout, List<? extends ChildSpec<?>> declared) {
+    public void onSurvey(Layout layout, List<? extends ChildSpec<?>> declared) {
+        if (++surveys % SURVEYS_PER_CHECK != 0) {
+            return;
+        }
         Map<String, Boolean> known = new HashMap<>();
         Set<String> late = new HashSet<>();
         for (ChildSpec<?> child : declared) {

@@ -2,6 +2,7 @@
 package dev.fanout.internal.subscription;
 
 import dev.fanout.Status.Problem;
+import dev.fanout.internal.lag.StallReporter;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.topology.EngineConfig;
@@ -20,8 +21,7 @@ import java.util.Objects;
 final class SubscriptionProblemReporter implements Worker {
 
     private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(5);
-    private static final Duration RENEWAL = Duration.ofSeconds(20);
-    private static final Duration VALIDITY = Duration.ofMinutes(1);
+    private static final Duration RENEWAL = Duration.ofSeconds(10);
     private static final Duration FAILURE_SHOWN_FOR = Duration.ofMinutes(1);
 
     private final StreamFeed feed;
@@ -69,7 +69,7 @@ final class SubscriptionProblemReporter implements Worker {
         for (Problem problem : problems.values()) {
             Long last = reported.get(problem.kind());
             if (last == null || now - last >= RENEWAL.toNanos()) {
-                store.distances().report(problem, VALIDITY);
+                store.distances().report(problem, StallReporter.VALIDITY);
                 reported.put(problem.kind(), now);
                 wrote = true;
             }

@@ -5,7 +5,6 @@ import dev.fanout.Status.Problem;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Store;
-import java.time.Duration;
 
 /**
  * Reports a derived store that a rebuild filled without pruned events that it may need. The subject is the store's
@@ -14,8 +13,6 @@ import java.time.Duration;
 public final class IncompleteRebuilds {
 
     public static final String KIND = ProblemKind.REBUILD_INCOMPLETE.id();
-
-    private static final Duration UNTIL_RESOLVED = Duration.ofDays(36_500);
 
     private IncompleteRebuilds() {}
 
@@ -31,7 +28,7 @@ public final class IncompleteRebuilds {
                 "the rebuilt store may lack data: " + reason,
                 "Append the entities' current state, for example with importBaseline, and rebuild " + rebuild.child()
                         + " again. If it needs none of the pruned events, call fanout.resolve(kind, subject).");
-        store.distances().report(problem, UNTIL_RESOLVED);
+        store.distances().report(problem, ProblemKind.UNTIL_RESOLVED);
     }
 
     /** Ends the report of a generation that was emptied or dropped. */

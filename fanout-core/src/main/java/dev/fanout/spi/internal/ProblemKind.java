@@ -3,6 +3,7 @@ package dev.fanout.spi.internal;
 
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.Locale;
@@ -78,7 +79,7 @@ public enum ProblemKind {
     HIBERNATE_TENANT(Rule.WARNING, "A handler may use Hibernate without a tenant.", "Define a `DeliveryContext` bean."),
     LOST_RECORDS(
             Rule.ERROR_BUT_HEALTHY,
-            "Retention removed events before the child read them.",
+            "Retention or a manual deletion removed events before the child read them.",
             "Run `fanout rebuild CHILD`."),
     NEEDS_REBUILD(Rule.ERROR_BUT_HEALTHY, "The store is incomplete or wrong.", "Run `fanout rebuild CHILD`."),
     LATE_START(
@@ -136,15 +137,15 @@ public enum ProblemKind {
     QUEUE_LOST_RECORDS(
             Rule.ERROR_BUT_HEALTHY,
             "Retention removed records before an instance read them.",
-            "Repair what its consumer missed. Then drain, remove and register the instance."),
+            "Repair what its consumer missed. Then run `fanout resolve queue_lost_records QUEUE`."),
     IGNORED_TENANT(
             Rule.ERROR_BUT_HEALTHY,
             "A `@FanoutConsumer` without `tenant` missed another tenant's event.",
             "Set `tenant` to `ALL_TENANTS` or `\"default\"`."),
     ITEMS_SKIPPED(
             Rule.ERROR_BUT_HEALTHY,
-            "A consumer of `ALL_INSTANCES` skipped items without a method in the last day.",
-            "Add the method and enqueue the events again, or narrow the instances' filters."),
+            "A consumer of `ALL_INSTANCES` skipped items without a method.",
+            "Add the method and enqueue the events again, or narrow the instances' filters. Then run `fanout resolve`."),
     TIMER_REFUSED(
             Rule.ERROR_BUT_HEALTHY,
             "A timer's append fails, for example because its stream was deleted. The timer is retried with"
@@ -154,7 +155,7 @@ public enum ProblemKind {
             Rule.WARNING,
             "A timer of a deleted entity was dropped in the last day. The status shows the last one of each"
                     + " entity type, and the log names all.",
-            "Cancel an entity's timers when you delete it."),
+            "Cancel an entity's timers when you delete it. Then run `fanout resolve`."),
     TIMER_SKIPPED(
             Rule.WARNING,
             "A rebuild ignored a `schedule` or `cancel` of a child that may have missed events: it started"
@@ -303,16 +304,16 @@ public enum ProblemKind {
             "Give each its own key or turn compaction off, then rebuild."),
     FILTER_ROLLOUT(
             Rule.ERROR_BUT_HEALTHY,
-            "In the last day, nodes filtered events that another release accepts.",
-            "Finish the rollout and rebuild, unless you rolled back for good."),
+            "Nodes filtered events that another release accepts.",
+            "Finish the rollout and rebuild, unless you rolled back for good. Then run `fanout resolve`."),
     ITEMS_UNHANDLED(
             Rule.ERROR_BUT_HEALTHY,
             "In the last day, items became dead because no running release handles their types.",
-            "Deploy the handler and requeue, unless you removed it on purpose."),
+            "Deploy the handler and requeue, unless you removed it on purpose. Then run `fanout resolve`."),
     INSTANCE_FILTER_NARROWED(
             Rule.WARNING,
             "Another process narrowed a declared instance's filter for a while.",
-            "Check for missed events. Upgrade all processes, and do not `register` a declared instance."),
+            "Check for missed events. Upgrade all processes, and do not `register` a declared instance. Then run `fanout resolve`."),
     ROLLBACK_LIMITED(
             Rule.WARNING,
             "A feature raised the required version in the last day.",
@@ -327,6 +328,9 @@ public enum ProblemKind {
             "Upgrade or stop it."),
     RATE_LIMIT_IGNORED(
             Rule.WARNING, "A node whose release lacks rate limits declares the child.", "Upgrade or stop it.");
+
+    /** The validity of a report that only a repair or an operator ends. */
+    public static final Duration UNTIL_RESOLVED = Duration.ofDays(36_500);
 
     /** The severity that operators see, and the severity that health probes count. */
     private enum Rule {

@@ -61,7 +61,8 @@ public final class TimerProblems {
                         "timer '" + timer.key().name() + "' was dropped, because " + timer.entity()
                                 + " was deleted; the log names every dropped timer",
                         "Cancel an entity's timers when you delete it. Schedule an event that must follow a deletion"
-                                + " on another entity."))
+                                + " on another entity. Then run `fanout resolve timer_dropped "
+                                + timer.entity().type() + "`."))
                 .toList();
     }
 

@@ -30,7 +30,8 @@ class StoreProblemReporterTest {
 
     private final Worker delivery = proxy(
             Worker.class, (proxy, method, args) -> method.getName().equals("step") ? NextStep.ON_SIGNAL : "child=a");
-    private final Platform platform = proxy(Platform.class, (proxy, method, args) -> nanos);
+    private final Platform platform =
+            proxy(Platform.class, (proxy, method, args) -> method.getName().equals("nanoTime") ? nanos : null);
     private final Distances distances = proxy(Distances.class, (proxy, method, args) -> calls.add(method.getName()));
 
     @Test

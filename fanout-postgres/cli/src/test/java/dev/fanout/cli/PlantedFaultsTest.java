@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Append;
+import dev.fanout.ChildSpec;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
@@ -31,19 +32,24 @@ import java.net.ConnectException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.ds.PGSimpleDataSource;
 import tools.jackson.databind.JsonNode;
 
 /**
  * Plants a fault in a running application. A shipped alert must keep firing on the real meters, and the first line of
- * {@code fanout status} and the first problem in the console must name the same cause.
+ * {@code fanout status} and the first problem in the console must name the same cause. The printed remedy must then
+ * clear it.
  */
 @FanoutTest
 @Tag("long")
@@ -65,13 +71,14 @@ class PlantedFaultsTest {
 
     private static final class Search implements Projection {
         volatile boolean down;
+        volatile boolean fixed;
 
         @Override
         public Outcome apply(Event event) {
             if (down) {
                 throw new UncheckedIOException("indexing failed", new ConnectException("search refuses connections"));
             }
-            if (event.entity().id().equals("poison") && !event.erased()) {
+            if (!fixed && event.entity().id().equals("poison") && !event.erased()) {
                 throw new RuntimeException(
                         "indexing failed", new IllegalArgumentException("mapping rejects field price"));
             }
@@ -80,7 +87,9 @@ class PlantedFaultsTest {
 
         @Override
         public void reset() {
-            throw new RuntimeException("reset failed", new IllegalStateException("the index is read-only"));
+            if (!fixed) {
+                throw new RuntimeException("reset failed", new IllegalStateException("the index is read-only"));
+            }
         }
     }
 
@@ -89,11 +98,7 @@ class PlantedFaultsTest {
         AlertRules.assumeInstalled();
         database = testDatabase;
         database.reset();
-        node = builder(database.pool(6), "node-a")
-                .child("search", c -> c.of("assets").projection(search))
-                .child("hooks", c -> c.of("assets").queue())
-                .build();
-        node.start();
+        startNode();
         observer = Fanout.builder(
                         PostgresStore.builder(database.pool(3)).administrative().build())
                 .build();
@@ -101,6 +106,14 @@ class PlantedFaultsTest {
         console = Console.builder(observer).build();
         append("first");
         eventually(() -> node.status().isDrained());
+    }
+
+    private void startNode() {
+        node = builder(database.pool(6), "node-a")
+                .child("search", c -> c.of("assets").projection(search))
+                .child("hooks", c -> c.of("assets").queue())
+                .build();
+        node.start();
     }
 
     @AfterEach
@@ -125,12 +138,7 @@ class PlantedFaultsTest {
 
     @Test
     void poison_event() throws Exception {
-        append("poison");
-        // Other entities succeed, which distinguishes a poison event from an outage.
-        eventually(() -> {
-            append("good");
-            return !node.children().parked("search").isEmpty();
-        });
+        parkPoison();
 
         assertShown("parked_events", "mapping rejects field price", "fanout_parked_events", "FanoutEventsParked");
 
@@ -140,6 +148,25 @@ class PlantedFaultsTest {
                 .contains("Caused by: java.lang.IllegalArgumentException", "PlantedFaultsTest$Search.apply");
         Run.of(environment, "erase", "asset", "poison", "--yes").exits(0);
         eventually(() -> !Run.of(environment, "status", "--json").out().contains("mapping rejects"));
+    }
+
+    @Test
+    void a_requeue_clears_a_poison_event_that_was_fixed() throws Exception {
+        parkPoison();
+
+        runRemedy("parked_events");
+        search.fixed = true;
+        node.children().requeue("search", EntityRef.of("asset", "poison"));
+        assertClears();
+    }
+
+    private void parkPoison() throws Exception {
+        append("poison");
+        // Other entities succeed, which distinguishes a poison event from an outage.
+        eventually(() -> {
+            append("good");
+            return !node.children().parked("search").isEmpty();
+        });
     }
 
     @Test
@@ -153,6 +180,9 @@ class PlantedFaultsTest {
         assertThat(observer.status().allChildren())
                 .noneMatch(child -> child.lag().state() == Status.State.BURST);
         assertShown("store_down", "search refuses connections", "fanout_store_down", "FanoutStoreDown");
+
+        search.down = false;
+        assertClears();
     }
 
     @Test
@@ -172,6 +202,8 @@ class PlantedFaultsTest {
                 eventually(() -> observer.inspect().nodes().size() == 1);
 
                 assertShown("unowned", "no running node declares this child", "fanout_stuck", "FanoutLagNotDraining");
+                runRemedy("unowned", "--yes");
+                assertClears();
                 network.resume();
             }
         }
@@ -189,6 +221,9 @@ class PlantedFaultsTest {
                         .findFirst()
                         .orElseThrow())
                 .contains("no node is running");
+
+        startNode();
+        assertClears();
     }
 
     @Test
@@ -242,8 +277,13 @@ class PlantedFaultsTest {
 
         assertShown("queue_filter_failing", "no such field", "fanout_queue_filter_failing", "FanoutQueueFilterFailing");
 
-        queue.remove("billing");
-        Run.of(Run.environment(database), "status").exits(0);
+        runRemedy("queue_filter_failing");
+        search.fixed = true;
+        eventually(() -> {
+            queue.requeue("billing");
+            return database.number("select count(*) from fanout.queue_item") == 1;
+        });
+        assertClears();
     }
 
     @Test
@@ -257,6 +297,10 @@ class PlantedFaultsTest {
         database.execute("update fanout.log set committed_at = committed_at - interval '9 days'");
 
         assertShown("retention_near", "the instance is full", "fanout_retention_near", "FanoutRetentionNear");
+
+        runRemedy("retention_near");
+        queue.remove("billing");
+        assertClears();
     }
 
     @Test
@@ -265,9 +309,10 @@ class PlantedFaultsTest {
         database.execute("update fanout.queue_instance set lost = 2");
 
         assertThat(Run.of(Run.environment(database), "status").exits(1).out())
-                .startsWith("WARNING: an instance of hooks may have missed events: retention removed 2 records");
+                .startsWith("CRITICAL: an instance of hooks may have missed events: retention removed 2 records");
 
-        node.queue("hooks").remove("billing");
+        runRemedy("queue_lost_records");
+        assertThat(node.queue("hooks").instances(1)).hasSize(1);
         Run.of(Run.environment(database), "status").exits(0);
     }
 
@@ -277,6 +322,9 @@ class PlantedFaultsTest {
 
         assertShown("rebuild_failing", "the index is read-only", "fanout_rebuild_failing", "FanoutRebuildFailing");
         assertThat(Run.of(Run.environment(database), "doctor").exits(2).out()).contains("the index is read-only");
+
+        search.fixed = true;
+        assertClears();
     }
 
     @Test
@@ -288,16 +336,76 @@ class PlantedFaultsTest {
         eventually(() -> database.number("select count(*) from fanout.log") == 2);
         database.execute("update fanout.log set committed_at = committed_at - interval '9 days'");
 
-        assertShown("retention_near", "keeps events for 10d", "fanout_retention_near", "FanoutRetentionNear");
+        // The pause is an error once the child is stuck, and then precedes this warning.
+        AlertRules.assertKeepsFiring(awaitGauge("fanout_retention_near"), "FanoutRetentionNear", directory);
+        assertThat(Run.of(Run.environment(database), "status").exits(2).out()).contains("keeps events for 10d");
+        eventually(() -> overview().contains("keeps events for 10d"));
+
+        runRemedy("retention_near");
+        assertClears();
     }
 
-    /** Waits until the gauge is 1, and then asserts what the command line, the console and the rules show. */
-    private void assertShown(String kind, String cause, String gauge, String alert) throws Exception {
-        String scrape = await().pollInterval(Duration.ofMillis(25))
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void event_deleted_by_hand(int delayMillis) throws Exception {
+        node.children()
+                .attach(ChildSpec.<Connection>named("index")
+                        .of("assets")
+                        .delay(Duration.ofMillis(delayMillis))
+                        .projection(search));
+        node.children().pause("index");
+        node.stop(Duration.ofMinutes(1));
+        node.start();
+        append("a");
+        append("b");
+        eventually(() -> database.number("select count(*) from fanout.progress where position = 3") == 2);
+        node.stop(Duration.ofMinutes(1));
+        database.execute("delete from fanout.event where seq = (select max(seq) from fanout.event)");
+        node.children().resume("index");
+        node.start();
+
+        eventually(() -> database.number("select position from fanout.progress where child = 'index'") == 3);
+        assertThat(database.number("select sum(lost) from fanout.progress")).isOne();
+        search.fixed = true;
+        runRemedy("lost_records", "--yes");
+        assertClears();
+    }
+
+    /** Runs the first command that the remedy of a problem prints. */
+    private void runRemedy(String kind, String... options) {
+        String remedy = problems().stream()
+                .filter(problem -> problem.kind().equals(kind))
+                .findFirst()
+                .orElseThrow()
+                .remedy();
+        Stream<String> words =
+                Stream.of(remedy.split("`", -1)[1].split(" ", -1)).skip(1);
+        Run.of(
+                        Run.environment(database),
+                        Stream.concat(words, Stream.of(options)).toArray(String[]::new))
+                .exits(0);
+    }
+
+    private void assertClears() {
+        await().atMost(Duration.ofSeconds(30))
+                .untilAsserted(() -> assertThat(problems()).isEmpty());
+    }
+
+    private List<Status.Problem> problems() {
+        return observer.inspect().problems(observer.status());
+    }
+
+    private String awaitGauge(String gauge) {
+        return await().pollInterval(Duration.ofMillis(25))
                 .atMost(Duration.ofSeconds(60))
                 .until(
                         registry::scrape,
                         text -> text.lines().anyMatch(line -> line.matches(gauge + "(\\{.*})? 1\\.0")));
+    }
+
+    /** Waits until the gauge is 1, and then asserts what the command line, the console and the rules show. */
+    private void assertShown(String kind, String cause, String gauge, String alert) throws Exception {
+        String scrape = awaitGauge(gauge);
         await().pollInterval(Duration.ofMillis(100))
                 .atMost(Duration.ofSeconds(60))
                 .untilAsserted(() -> {
@@ -336,17 +444,21 @@ class PlantedFaultsTest {
                 tx -> node.append(tx, Append.to(EntityRef.of("asset", id)).eventJson("Changed", "{}")));
     }
 
-    private static FanoutBuilder<Connection> builder(DataSource dataSource, String name) {
+    private FanoutBuilder<Connection> builder(DataSource dataSource, String name) {
         return Fanout.builder(PostgresStore.of(dataSource))
                 .settings(Settings.defaults()
                         .attempts(2)
                         .retryBackoff(Duration.ofMillis(20))
+                        .retryBackoffCap(Duration.ofSeconds(1))
                         .pollInterval(Duration.ofMillis(100))
                         .reconcileInterval(Duration.ofMillis(100))
                         .heartbeatInterval(Duration.ofMillis(100))
                         .leaseLength(Duration.ofSeconds(name.equals("node-a") ? 5 : 2)))
                 .nodeName(name)
                 .instanceFilter("broken", config -> event -> {
+                    if (search.fixed) {
+                        return true;
+                    }
                     throw new IllegalArgumentException("no such field");
                 })
                 .stream("assets", s -> s.entities("asset").partitions(1).retention(Duration.ofDays(10)));

@@ -32,6 +32,28 @@ class ProblemHandoverTest {
         }
     }
 
+    /** A node leaves its report behind, whether it is closed or killed. */
+    @Test
+    void a_restart_that_installs_the_triggers_clears_the_trigger_error(TestDatabase database) {
+        Node.reset(database);
+        Shop.create(database, 3);
+        DataSource pool = database.pool(6);
+        try (Node old = new Node(pool, Shop.documents())) {
+            old.applied();
+            old.fanout.stop(Node.PATIENCE);
+            String function = database.text(
+                    "select tgfoid::regproc::text from pg_trigger where tgname like 'fanout_product_maker%' limit 1");
+            database.execute("drop function " + function + " cascade");
+            old.fanout.start();
+            Node.eventually(() -> assertThat(old.problemKinds()).containsExactly("document_trigger"));
+        }
+        try (Node next = new Node(pool, Shop.documents())) {
+            next.applied();
+
+            assertThat(next.problemKinds()).isEmpty();
+        }
+    }
+
     private static void report(Node node, String kind, String subject) {
         node.fanout.report(
                 new Status.Problem(kind, subject, Status.Severity.ERROR, "cause", "remedy"), Duration.ofHours(1));

@@ -209,8 +209,8 @@ final class CompactionMonitor {
     private void record(String topic, @Nullable Problem problem) {
         if (problem == null) {
             problems.remove(topic);
-        } else if (!problem.equals(problems.put(topic, problem))) {
-            LOG.warn("{} {}", problem.cause(), problem.remedy());
+        } else {
+            problems.put(topic, problem);
         }
     }
 

@@ -54,7 +54,7 @@ class LateStartTest extends VirtualScene {
 
         fanout.rebuilds().start("late");
         fanout.children().detach("below");
-        time.pass(SECOND.multipliedBy(40));
+        time.pass(SECOND.multipliedBy(15));
 
         assertThat(fanout.status().problems()).isEmpty();
     }

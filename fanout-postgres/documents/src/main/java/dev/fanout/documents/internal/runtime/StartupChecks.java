@@ -7,19 +7,14 @@ import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
 import dev.fanout.documents.internal.analysis.CatalogReader;
 import dev.fanout.documents.internal.definition.Definition;
 import dev.fanout.documents.internal.sql.Sql;
-import dev.fanout.spi.internal.ProblemKind;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.util.List;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Runs the checks that a process makes only once, and installs the triggers. */
 final class StartupChecks {
-
-    private static final Logger LOG = LoggerFactory.getLogger(StartupChecks.class);
 
     private final OpenDefinition context;
     private final Definition definition;
@@ -41,9 +36,6 @@ final class StartupChecks {
             return true;
         });
         context.access().requireIfNew(plan);
-        plan.warnings().stream()
-                .filter(warning -> ProblemKind.DOCUMENT_CLOCK.is(warning))
-                .forEach(warning -> LOG.warn("{} {}", warning.cause(), warning.remedy()));
         if (definition.installTriggers) {
             new TriggerWidening(context, plan).run();
             plan.triggers().forEach(new TriggerInstaller(context)::install);

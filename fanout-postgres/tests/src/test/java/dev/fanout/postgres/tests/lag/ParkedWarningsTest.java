@@ -59,6 +59,7 @@ class ParkedWarningsTest {
             time.pass(Duration.ofMinutes(2));
 
             assertThat(warnings.lines()).hasSize(4);
+            assertThat(warnings.ofAnyLevel()).containsOnlyOnce("problem started kind=parked_events");
             assertThat(warnings.lines().subList(0, 3)).allMatch(line -> line.endsWith("no such kind"));
             assertThat(warnings.lines().get(3)).contains("child=search parked an entity", "500 times");
         }

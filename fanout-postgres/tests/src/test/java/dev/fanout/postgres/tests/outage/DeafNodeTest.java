@@ -118,12 +118,15 @@ class DeafNodeTest {
             Status status = Awaitility.await().atMost(Engines.PATIENCE).until(node::status, Status::deaf);
             assertThat(status.isHealthy()).isFalse();
             Awaitility.await().atMost(Engines.PATIENCE).until(() -> attempts.size() >= 3);
+            Awaitility.await()
+                    .atMost(Engines.PATIENCE)
+                    .until(() -> warnings.ofAnyLevel().contains("kind=listen_down"));
 
             ears.resume();
             Awaitility.await().atMost(Engines.PATIENCE).until(node::status, Status::isHealthy);
             assertThat(database.number(LISTENERS)).isOne();
             assertThat(warnings.lines())
-                    .filteredOn(line -> line.contains("the listener"))
+                    .filteredOn(line -> line.contains("problem started kind=listen_down"))
                     .hasSize(1);
         }
         for (int i = 1; i < attempts.size(); i++) {

@@ -3,7 +3,6 @@ package dev.fanout.spring.boot.internal.handlers;
 
 import dev.fanout.Event;
 import dev.fanout.Fanout;
-import dev.fanout.FanoutException;
 import dev.fanout.FanoutListener;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Status.Problem;
@@ -14,15 +13,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Reports a consumer that names no tenant, when its queue passes an event of a handled type for another tenant. Thread-safe. */
 final class IgnoredTenants implements FanoutListener {
 
-    private static final Logger LOG = LoggerFactory.getLogger(IgnoredTenants.class);
     private static final String KIND = "ignored_tenant";
-    private static final Duration VALIDITY = Duration.ofDays(7);
+    private static final Duration UNTIL_RESOLVED = Duration.ofDays(36_500);
     private static final Duration REPORT_INTERVAL = Duration.ofMinutes(1);
 
     private final List<ConsumerDefinition> consumers;
@@ -86,10 +82,7 @@ final class IgnoredTenants implements FanoutListener {
         String cause = consumer.bean() + " consumes only the default tenant, and has not received an event of type '"
                 + event.type() + "' of tenant '" + event.entity().tenant() + "'";
         String remedy = "Set tenant = FanoutConsumer.ALL_TENANTS, or tenant = \"default\" to ignore other tenants";
-        if (last == null) {
-            LOG.warn("{}. {}", FanoutException.oneLine(cause), remedy);
-        }
-        engine.report(new Problem(KIND, subject, Severity.ERROR, cause, remedy), VALIDITY);
+        engine.report(new Problem(KIND, subject, Severity.ERROR, cause, remedy), UNTIL_RESOLVED);
         reportedAt.put(subject, now);
     }
 

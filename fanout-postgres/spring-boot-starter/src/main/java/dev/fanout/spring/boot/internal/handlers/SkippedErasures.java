@@ -103,9 +103,6 @@ final class SkippedErasures {
         String remedy = "Add an @OnEvent(\"" + type + "\") method that deletes the entity's data, and "
                 + (endsWithReset ? "rebuild the child" : "delete the data of the entities erased so far")
                 + ". If the bean stores nothing, leave the method empty";
-        if (last == null) {
-            LOG.warn("{}. {}", FanoutException.oneLine(cause), FanoutException.oneLine(remedy));
-        }
         Fanout<?> engine = fanout;
         try {
             if (engine != null) {

@@ -3,14 +3,11 @@ package dev.fanout.spring.boot.internal.handlers;
 
 import dev.fanout.Event;
 import dev.fanout.Fanout;
-import dev.fanout.FanoutException;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
 import java.time.Duration;
 import java.util.Set;
 import java.util.TreeSet;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reports the items that a consumer of all instances skips because it has no method for them. Such a consumer declares no
@@ -18,9 +15,8 @@ import org.slf4j.LoggerFactory;
  */
 final class SkippedItems {
 
-    private static final Logger LOG = LoggerFactory.getLogger(SkippedItems.class);
     private static final int MAX_REPORTED_TYPES = 20;
-    private static final Duration VALIDITY = Duration.ofDays(1);
+    private static final Duration UNTIL_RESOLVED = Duration.ofDays(36_500);
     private static final Duration REPORT_INTERVAL = Duration.ofMinutes(1);
     private static final String REMEDY =
             "If the items were needed, add the method and enqueue their events again. Otherwise"
@@ -50,11 +46,15 @@ final class SkippedItems {
             all.add(event.type());
         }
         String cause = bean + " skipped items of the types " + all + ", because it has no method for them";
-        fanout.report(new Problem("items_skipped", queue, Severity.ERROR, cause, REMEDY), VALIDITY);
+        fanout.report(
+                new Problem(
+                        "items_skipped",
+                        queue,
+                        Severity.ERROR,
+                        cause,
+                        REMEDY + ". Then run `fanout resolve items_skipped " + queue + "`."),
+                UNTIL_RESOLVED);
         types = all;
         reportedAt = now;
-        if (isNew) {
-            LOG.warn("queue={} {}. {}", queue, FanoutException.oneLine(cause), REMEDY);
-        }
     }
 }

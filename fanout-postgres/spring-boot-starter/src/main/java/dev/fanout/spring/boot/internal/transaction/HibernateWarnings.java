@@ -23,7 +23,7 @@ import org.springframework.beans.factory.DisposableBean;
 public final class HibernateWarnings implements DisposableBean {
 
     private static final Logger LOG = LoggerFactory.getLogger(HibernateWarnings.class);
-    private static final Duration INTERVAL = Duration.ofSeconds(30);
+    private static final Duration INTERVAL = Duration.ofSeconds(8);
     private static final Duration VALIDITY = INTERVAL.multipliedBy(3);
     private static final int MAX_SUBJECT = 500;
 
@@ -48,7 +48,7 @@ public final class HibernateWarnings implements DisposableBean {
     }
 
     /**
-     * Logs a warning once, and keeps it in the status.
+     * Keeps a warning in the status.
      *
      * @param kind the kind of problem
      * @param subject the name of the bean, child or documents
@@ -60,7 +60,6 @@ public final class HibernateWarnings implements DisposableBean {
         String shortened = subject.substring(0, Math.min(subject.length(), MAX_SUBJECT));
         Problem problem = new Problem(kind, shortened, Severity.WARNING, cause, remedy);
         if (problems.add(problem)) {
-            LOG.warn("{}. {}", FanoutException.oneLine(cause), remedy);
             engine.thenAccept(fanout -> reporter.scheduleWithFixedDelay(
                     () -> report(fanout, problem), 0, INTERVAL.toSeconds(), TimeUnit.SECONDS));
         }

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import dev.fanout.ClosedException;
+import dev.fanout.Status;
+import dev.fanout.Status.Problem;
+import dev.fanout.Status.Severity;
+import dev.fanout.internal.engine.Engine;
+import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.spi.internal.ProblemKind;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Logs one line when a problem starts, changes its severity or ends. Every node logs all problems, because a stalled node
+ * cannot log its own. Runs on the lag monitor's worker, and reuses the status that it has read.
+ */
+public final class ProblemLogger {
+
+    private static final SanitizingLogger LOG = SanitizingLogger.of(ProblemLogger.class);
+
+    /** Bounds the queries where short lag limits make the monitor poll often. */
+    private static final long MIN_INTERVAL = Duration.ofSeconds(1).toNanos();
+
+    /** These wait for one lease, because nodes are briefly absent at a start, a restart and the end of an outage. */
+    private static final Set<String> ABSENT_NODES =
+            Set.of(ProblemKind.NO_NODES.id(), ProblemKind.DEAD_NODE.id(), ProblemKind.UNOWNED.id());
+
+    /** The causes of these can quote the application's rows, which MUST NOT reach the log. */
+    private static final Set<String> QUOTING_ROWS = Set.of(
+            ProblemKind.AUDIT_FAILING.id(), ProblemKind.AUDIT_REPAIR_REFUSED.id(),
+            ProblemKind.DOCUMENT_REFRESH.id(), ProblemKind.DOCUMENT_SWEEP.id());
+
+    private record Key(String kind, String subject) {}
+
+    private final Engine<?> engine;
+    private final Map<Key, Severity> logged = new LinkedHashMap<>();
+    private final Map<Key, Long> firstSeen = new HashMap<>();
+    private long checkedAt;
+
+    public ProblemLogger(Engine<?> engine) {
+        this.engine = engine;
+        this.checkedAt = engine.store().platform().nanoTime();
+    }
+
+    /** Finds the problems of a status, and logs how they differ from the previous ones. */
+    public void update(Status status) {
+        long now = engine.store().platform().nanoTime();
+        if (now - checkedAt < MIN_INTERVAL) {
+            return;
+        }
+        checkedAt = now;
+        Map<Key, Problem> current = new LinkedHashMap<>();
+        try {
+            for (Problem problem : new DefaultInspector(engine).problems(status)) {
+                current.putIfAbsent(new Key(problem.kind(), problem.subject()), problem);
+            }
+        } catch (ClosedException closing) {
+            return;
+        }
+        logged.forEach((key, severity) -> {
+            if (!current.containsKey(key)) {
+                log(severity, "problem ended kind={} subject={}", key.kind(), key.subject());
+            }
+        });
+        logged.keySet().retainAll(current.keySet());
+        firstSeen.keySet().retainAll(current.keySet());
+        current.forEach((key, problem) -> {
+            if (isConfirmed(key, now)) {
+                logIfChanged(key, problem);
+            }
+        });
+    }
+
+    private boolean isConfirmed(Key key, long now) {
+        return !ABSENT_NODES.contains(key.kind())
+                || now - firstSeen.computeIfAbsent(key, first -> now)
+                        >= engine.engineConfig().settings().leaseLength().toNanos();
+    }
+
+    private void logIfChanged(Key key, Problem problem) {
+        Severity before = logged.put(key, problem.severity());
+        if (before != problem.severity()) {
+            log(
+                    problem.severity(),
+                    "problem {} kind={} subject={} summary={} remedy={} cause={}",
+                    before == null ? "started" : "changed",
+                    key.kind(),
+                    key.subject(),
+                    problem.summary(),
+                    problem.remedy(),
+                    QUOTING_ROWS.contains(key.kind()) ? "see `fanout status`" : problem.cause());
+        }
+    }
+
+    private static void log(Severity severity, String format, Object... arguments) {
+        if (severity == Severity.ERROR) {
+            LOG.error(format, arguments);
+        } else {
+            LOG.warn(format, arguments);
+        }
+    }
+}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.lag;
+
+import dev.fanout.Status.Problem;
+import dev.fanout.spi.Attachments;
+import dev.fanout.spi.Distances.Reading;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.ProblemKind;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Ends the stored problems of a child that is gone. Detaching only hides them, because they apply again after a reattachment. */
+public final class DetachedChildProblems {
+
+    /** Omits skipped erasures and timers, whose effects outlast the child. */
+    private static final Set<ProblemKind> ENDING_WITH_CHILD = EnumSet.of(
+            ProblemKind.FILTER_ROLLOUT,
+            ProblemKind.HISTORY_HELD,
+            ProblemKind.IGNORED_TENANT,
+            ProblemKind.INSTANCE_FILTER_NARROWED,
+            ProblemKind.ITEMS_SKIPPED,
+            ProblemKind.ITEMS_UNHANDLED,
+            ProblemKind.LATE_START,
+            ProblemKind.REBUILD_INCOMPLETE,
+            ProblemKind.STORE_UNCHECKED);
+
+    private DetachedChildProblems() {}
+
+    /** Removes the problems of detached children from a reading. Queries the store only if there may be one. */
+    static Reading hide(Reading reading, Store<?> store) {
+        List<Problem> unattached = reading.problems().stream()
+                .filter(DetachedChildProblems::endsWithChild)
+                .filter(problem -> reading.places().stream()
+                        .noneMatch(place -> place.child().equals(child(problem))))
+                .toList();
+        if (unattached.isEmpty()) {
+            return reading;
+        }
+        Set<String> detached = store.attachments().all().stream()
+                .filter(stored -> stored.state() == Attachments.State.DETACHED)
+                .flatMap(stored -> Stream.concat(
+                        Stream.of(stored.attachment().child()), stored.attachment().formerNames().stream()))
+                .collect(Collectors.toSet());
+        List<Problem> shown = reading.problems().stream()
+                .filter(problem -> !unattached.contains(problem) || !detached.contains(child(problem)))
+                .toList();
+        return new Reading(reading.lanes(), reading.places(), reading.historyFrom(), reading.hosts(), shown);
+    }
+
+    /** Resolves the problems of deleted children. */
+    public static void resolve(Store<?> store, Set<String> children) {
+        for (Problem problem : store.distances().read().problems()) {
+            if (endsWithChild(problem) && children.contains(child(problem))) {
+                store.distances().resolve(problem.kind(), problem.subject());
+            }
+        }
+    }
+
+    private static boolean endsWithChild(Problem problem) {
+        return ProblemKind.of(problem.kind())
+                .filter(ENDING_WITH_CHILD::contains)
+                .isPresent();
+    }
+
+    /** A generation or a queue instance may follow the child's name. */
+    private static String child(Problem problem) {
+        return problem.subject().split("[@/]", 2)[0];
+    }
+}
