@@ -30,6 +30,7 @@ record MemoryAcceptedLosses(MemoryDatabase database, NodeConnection nodeConnecti
                     database.problems.acceptLateStart(child.no());
                 }
             }
+            case QUEUE_LOST_RECORDS -> database.queues.acceptLostRecords(child.child());
             default -> {}
         }
     }

@@ -255,9 +255,6 @@ final class MemoryDistances implements Distances {
     public void resolve(String kind, String subject) {
         nodeConnection.writeAsync(() -> {
             database.problems.resolve(kind, subject);
-            if (kind.equals(ProblemKind.QUEUE_LOST_RECORDS.id())) {
-                database.queues.acceptLostRecords(subject);
-            }
             return true;
         });
     }

@@ -8,28 +8,29 @@ import dev.fanout.spi.internal.AcceptedLosses;
 import dev.fanout.spi.internal.ProblemKind;
 import java.sql.PreparedStatement;
 
-/** Records accepted losses in the table {@code attachment}. */
+/** Records accepted losses in the tables {@code attachment} and {@code queue_instance}. */
 public record PostgresAcceptedLosses(StoreContext storeContext) implements AcceptedLosses {
 
     @Override
     public void accept(ProblemKind kind, String subject) {
         switch (kind) {
-            case LOST_RECORDS, NEEDS_REBUILD, STORE_EMPTIED -> run("cluster/accept-loss", kind, subject);
-            case LATE_START -> run("cluster/accept-late-start", kind, subject);
-            case DOCUMENT_CHILD -> run("cluster/accept-late-children", kind, subject);
+            case LOST_RECORDS, NEEDS_REBUILD, STORE_EMPTIED -> run("cluster/accept-loss", kind.id(), subject);
+            case LATE_START -> run("cluster/accept-late-start", kind.id(), subject);
+            case DOCUMENT_CHILD -> run("cluster/accept-late-children", kind.id(), subject);
+            case QUEUE_LOST_RECORDS -> run("queue/accept-lost-records", subject);
             default -> {}
         }
     }
 
-    private void run(String name, ProblemKind kind, String subject) {
+    private void run(String name, String... arguments) {
         new PipelinedTransactions(storeContext.connectionRunner())
                 .run("accepting a loss", (connection, opening, openingResults) -> {
                     try (PreparedStatement statement = connection.prepareStatement(
                             storeContext.statements().chain(opening, name))) {
-                        Parameters.of(statement)
-                                .add(storeContext.idleTimeout())
-                                .add(kind.id())
-                                .addCause(subject);
+                        Parameters parameters = Parameters.of(statement).add(storeContext.idleTimeout());
+                        for (String argument : arguments) {
+                            parameters.addCause(argument);
+                        }
                         return statement.execute();
                     }
                 });

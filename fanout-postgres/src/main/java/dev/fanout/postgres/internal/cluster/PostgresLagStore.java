@@ -214,9 +214,6 @@ public final class PostgresLagStore implements Distances, TableSizes {
 
     @Override
     public void resolve(String kind, String subject) {
-        if (kind.equals(ProblemKind.QUEUE_LOST_RECORDS.id())) {
-            acceptLostRecords(subject);
-        }
         transactions.run("resolving a problem", (connection, opening, openingResults) -> {
             String sql = statements.chain(opening, "cluster/resolve-problem");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
@@ -224,16 +221,6 @@ public final class PostgresLagStore implements Distances, TableSizes {
                         .add(storeContext.idleTimeout())
                         .addCause(kind)
                         .addCause(subject);
-                return statement.execute();
-            }
-        });
-    }
-
-    private void acceptLostRecords(String queue) {
-        transactions.run("accepting lost records", (connection, opening, openingResults) -> {
-            try (PreparedStatement statement =
-                    connection.prepareStatement(statements.chain(opening, "queue/accept-lost-records"))) {
-                Parameters.of(statement).add(storeContext.idleTimeout()).addCause(queue);
                 return statement.execute();
             }
         });
