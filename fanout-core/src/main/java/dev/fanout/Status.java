@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
-import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -300,7 +299,7 @@ public record Status(
      */
     public boolean isHealthy() {
         return !deaf
-                && problems.stream().noneMatch(problem -> ProblemKind.healthSeverity(problem) == Severity.ERROR)
+                && problems.stream().noneMatch(problem -> ProbeSeverities.ofReported(problem) == Severity.ERROR)
                 && Stream.concat(
                                 lanes.stream().map(Lane::lag),
                                 allChildren().stream().map(Child::lag))
@@ -316,7 +315,7 @@ public record Status(
      * @return the severity for probes
      */
     public Severity probeSeverity(Problem problem) {
-        return problems.contains(problem) ? ProblemKind.healthSeverity(problem) : ProblemKind.probeSeverity(problem);
+        return problems.contains(problem) ? ProbeSeverities.ofReported(problem) : ProbeSeverities.ofFound(problem);
     }
 
     /** {@return the latency of the most recent events, by stage} */

@@ -3,6 +3,7 @@ package dev.fanout.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.Status;
 import dev.fanout.Status.Severity;
 import dev.fanout.spi.internal.ProblemKind;
 import java.io.IOException;
@@ -10,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -52,6 +54,18 @@ class ProblemCatalogueTest {
     }
 
     @Test
+    void the_status_counts_each_kind_for_probes_as_the_catalogue_does() {
+        for (ProblemKind kind : ProblemKind.values()) {
+            Status.Problem problem = kind.problem("", "", "");
+            Severity stored = ProblemKind.healthSeverity(problem);
+            assertThat(status(problem).probeSeverity(problem)).as(kind.id()).isEqualTo(stored);
+            if (stored == kind.severity()) {
+                assertThat(status().probeSeverity(problem)).as(kind.id()).isEqualTo(ProblemKind.probeSeverity(problem));
+            }
+        }
+    }
+
+    @Test
     void each_alert_has_the_severity_of_its_kind() throws IOException {
         String page = read("docs/problems.md");
         assertThat(find("(?s)- alert: (\\w+).*?severity: (\\w+)", read("docs/monitoring/alerts.yml")))
@@ -82,6 +96,10 @@ class ProblemCatalogueTest {
         assertThat(find("(?:Problem\\(|String KIND =|(?=\"hibernate_))\\s*\"([a-z_]+)\"", sources(".java")))
                 .map(ProblemCatalogueTest::kind)
                 .contains(ProblemKind.KAFKA_KEY_SHARED, ProblemKind.IGNORED_TENANT, ProblemKind.HIBERNATE_CACHE);
+    }
+
+    private static Status status(Status.Problem... reported) {
+        return new Status(List.of(), List.of(), Optional.empty(), false, List.of(), List.of(reported));
     }
 
     private static ProblemKind kind(MatchResult match) {
