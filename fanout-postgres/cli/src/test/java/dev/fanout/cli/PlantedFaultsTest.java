@@ -311,7 +311,7 @@ class PlantedFaultsTest {
         assertThat(Run.of(Run.environment(database), "status").exits(1).out())
                 .startsWith("CRITICAL: an instance of hooks may have missed events: retention removed 2 records");
 
-        runRemedy("queue_lost_records");
+        runRemedy("queue_lost_records", "--yes");
         assertThat(node.queue("hooks").instances(1)).hasSize(1);
         Run.of(Run.environment(database), "status").exits(0);
     }
