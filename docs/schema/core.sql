@@ -140,25 +140,28 @@ create table fanout.frontier (
 -- A child attached to a stream. Each attachment has a number of its own, never given again: cursors, gates and parked events hang
 -- on it, so that nothing of one epoch is ever read in another.
 create table fanout.attachment (
-    no            integer not null generated always as identity,
-    child         text not null,
-    stream        integer not null,
-    target        integer, -- the stream that it publishes to; null for a projection
-    epoch         text not null,
-    kind          text not null,
-    delay         interval not null default '00:00:00'::interval, -- how old a record must be; in microseconds, never in days of 23 or 25 hours
-    paused        boolean not null default false,
-    declared      jsonb not null,
-    attached_at   timestamp with time zone not null default clock_timestamp(),
-    needs_rebuild boolean not null default false, -- records were gone before its cursor got to them
-    missed        boolean not null default false, -- they were gone before this attachment got them, or before who publishes its stream did
-    detached_at   timestamp with time zone, -- sticky: a process that still declares the child does not attach it again
-    generation    integer not null default 0,
-    last_entity   bigint not null default 0,
-    reading_set   integer not null default 0,
-    store_id      text,
-    store_epoch   text,
-    store_emptied boolean not null default false,
+    no                integer not null generated always as identity,
+    child             text not null,
+    stream            integer not null,
+    target            integer, -- the stream that it publishes to; null for a projection
+    epoch             text not null,
+    kind              text not null,
+    delay             interval not null default '00:00:00'::interval, -- how old a record must be; in microseconds, never in days of 23 or 25 hours
+    paused            boolean not null default false,
+    declared          jsonb not null,
+    attached_at       timestamp with time zone not null default clock_timestamp(),
+    needs_rebuild     boolean not null default false, -- records were gone before its cursor got to them
+    missed            boolean not null default false, -- they were gone before this attachment got them, or before who publishes its stream did
+    detached_at       timestamp with time zone, -- sticky: a process that still declares the child does not attach it again
+    generation        integer not null default 0,
+    last_entity       bigint not null default 0,
+    reading_set       integer not null default 0,
+    store_id          text,
+    store_epoch       text,
+    store_emptied     boolean not null default false,
+    loss_accepted_at  timestamp with time zone,
+    start_accepted_at timestamp with time zone,
+    last_store_id     text,
     PRIMARY KEY (no),
     UNIQUE (child),
     FOREIGN KEY (stream) REFERENCES fanout.stream(no),

@@ -277,13 +277,15 @@ $function$;
 -- condition with its own privileges, so only a runner may insert a job.
 -- Requests a refresh of all documents, of those with the given ids, or of those whose row meets an SQL condition. A condition that
 -- cannot be evaluated here is stored. A node runs it only if the caller has the node's privileges, and otherwise refreshes everything.
+-- A caller that lacks a privilege for the query or the condition gets a warning and a refresh of all documents.
 CREATE OR REPLACE FUNCTION fanout.refresh_documents(definition text, ids text[] DEFAULT NULL::text[], condition text DEFAULT NULL::text, force boolean DEFAULT false)
  RETURNS void
  LANGUAGE plpgsql
 AS $function$
 #variable_conflict use_variable
 declare
-    v_ids text[] := pg_catalog.array_remove(ids, null);
+    v_ids    text[] := pg_catalog.array_remove(ids, null);
+    v_denial text;
 begin
     if not exists (select from fanout.document_definition d where d.name = definition) then
         raise exception using errcode = 'undefined_object',
@@ -296,7 +298,29 @@ begin
             hint = 'Omit one of the two arguments.';
     end if;
     if condition is not null then
-        v_ids := fanout.document_evaluate_condition(definition, condition);
+        begin
+            v_ids := fanout.document_evaluate_condition(definition, condition);
+        exception
+            when insufficient_privilege then
+                v_denial := sqlerrm;
+            when undefined_table or undefined_function or undefined_object then
+                -- The search path skips a schema without USAGE. The condition is wrong only if the query works without it.
+                begin
+                    perform fanout.document_evaluate_condition(definition, 'false');
+                exception when syntax_error_or_access_rule_violation then
+                    v_denial := sqlerrm;
+                end;
+                if v_denial is null then
+                    raise;
+                end if;
+        end;
+    end if;
+    if v_denial is not null then
+        raise warning using
+            message = pg_catalog.format('role %I cannot evaluate the condition, so all documents are refreshed: %s', current_user, v_denial),
+            hint = 'Pass ids instead, or use a role that can read all rows of the query and the condition.';
+        -- A node of an earlier release would run a stored condition with its own privileges.
+        condition := null;
     end if;
     insert into fanout.document_job (definition, reason, keys, condition, force, confirmed)
     values (definition, 'request', v_ids, case when v_ids is null then condition end, force is true, ids is not null);
@@ -395,15 +419,15 @@ select d.name as definition, d.documents, coalesce(l.changes, 0)::bigint as chan
   left join failures f on f.definition = d.name
   left join fanout.document_sweep w on w.definition = d.name;
 
--- view document_problems (V23)
+-- view document_problems (V23, V35)
 -- One row per definition and kind. Nodes copy the rows into the status, and the doctor reads them directly.
-create view fanout.document_problems as
+create or replace view fanout.document_problems as
 select s.definition, 'document_trigger' as kind, 'ERROR' as severity,
        'Documents ' || s.definition || ' can miss changes: '
            || string_agg(format('the triggers of %I.%I are %s', s.schema_name, s.table_name, f.fault), '; ' order by s.table_name)
            || '.' as cause,
-       'Run the SQL from Documents.triggerSql as an appender that owns the tables, or restart with installTriggers(). Enable disabled'
-           ' triggers with ALTER TABLE. A refresh then starts by itself.' as remedy
+       'Run the SQL from `fanout documents trigger-sql` or Documents.triggerSql as an appender that owns the tables, or restart with'
+           ' installTriggers(). Enable disabled triggers with ALTER TABLE. A refresh then starts by itself.' as remedy
   from fanout.document_source s
  cross join lateral fanout.document_trigger_fault(s.schema_name, s.table_name, s.function_name, s.marker, s.triggers) f (fault)
  where f.fault is not null
@@ -412,7 +436,9 @@ union all
 select w.definition, w.kind, w.severity, w.cause, w.remedy from fanout.document_warning w
 union all
 select f.definition, 'document_failed', 'ERROR',
-       format('%s of the documents %s cannot be loaded or appended, and keep their previous content.', count(*), f.definition),
+       format(case count(*) when 1 then '%s document of %s cannot be loaded or appended, and keeps its previous content.'
+                            else '%s documents of %s cannot be loaded or appended, and keep their previous content.' end,
+              count(*), f.definition),
        'Read the causes in the view fanout.document_failures, and correct the rows or the query. The documents are retried.'
   from fanout.document_failure f
  group by f.definition
@@ -968,6 +994,7 @@ CREATE OR REPLACE FUNCTION fanout.document_evaluate_condition(p_definition text,
  RETURNS text[]
  LANGUAGE plpgsql
  SET search_path TO 'pg_catalog', 'pg_temp'
+ SET row_security TO 'on'
 AS $function$
 declare
     v_query  text;
@@ -981,6 +1008,8 @@ begin
     if v_query is null or v_author is null then
         return null;
     end if;
+    -- A policy could hide rows from the caller that the node sees. With row_security off, the query fails instead.
+    perform set_config('row_security', (v_author = to_regrole(quote_ident(current_user)))::text, true);
     if pg_has_role(v_author, session_user, 'usage')
        or pg_has_role(v_author, (select c.relowner from pg_class c where c.oid = 'fanout.document_job'::regclass), 'usage') then
         return fanout.document_matching_ids(v_query, v_path, p_condition);
