@@ -586,6 +586,7 @@
         <module>fanout-testkit/benchmarks</module>
         <module>fanout-postgres/spring-boot-starter/boot4-tests</module>
         <module>fanout-postgres/spring-boot-starter/host-tests</module>
+        <module>docs/snippets/recipes</module>
       </modules>
       <properties>
         <fanout.test.totals-only>false</fanout.test.totals-only>

@@ -25,6 +25,7 @@ class SnippetsTest {
     private static final Path ROOT = Path.of("..", "..");
     private static final List<String> SOURCES = List.of(
             "docs/snippets/src/test",
+            "docs/snippets/recipes/src/test",
             "docs/examples/jdk-search/src",
             "docs/examples/spring-shop/src",
             "fanout-core/micrometer/src/test",
