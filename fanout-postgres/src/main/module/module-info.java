@@ -17,6 +17,7 @@ open module dev.fanout.postgres {
     requires static spring.orm;
     requires static spring.tx;
 
+    exports dev.fanout.jdbc.internal;
     exports dev.fanout.postgres;
     exports dev.fanout.postgres.internal.append;
     exports dev.fanout.postgres.internal.audit;

@@ -6,6 +6,7 @@ import static dev.fanout.postgres.QueryShape.join;
 import dev.fanout.Audit;
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
+import dev.fanout.jdbc.internal.OutsideTransactionConnectionSource;
 import dev.fanout.postgres.QueryShape.Column;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -51,10 +52,12 @@ final class QueryReader {
     }
 
     private final AuditQuery query;
+    private final OutsideTransactionConnectionSource connections;
     private volatile @Nullable QueryShape described;
 
     QueryReader(AuditQuery query) {
         this.query = query;
+        this.connections = new OutsideTransactionConnectionSource(query.dataSource);
     }
 
     AuditQuery query() {
@@ -319,7 +322,7 @@ final class QueryReader {
 
     /** Runs work in a READ COMMITTED transaction of its own, and returns the connection as it was. */
     <R> R call(boolean writes, Work<R> work) {
-        try (Connection tx = query.dataSource.getConnection()) {
+        try (Connection tx = connections.borrowForApplication()) {
             boolean autoCommit = tx.getAutoCommit();
             int timeout = tx.getNetworkTimeout();
             tx.setNetworkTimeout(Runnable::run, timeout == 0 ? NETWORK_TIMEOUT_MILLIS : timeout);

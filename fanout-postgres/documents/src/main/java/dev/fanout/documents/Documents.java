@@ -22,6 +22,7 @@ import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.runtime.Transactions;
 import dev.fanout.documents.internal.sql.Keys;
 import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.jdbc.internal.OutsideTransactionConnectionSource;
 import dev.fanout.postgres.SqlFailedException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -407,7 +408,7 @@ public final class Documents {
      */
     public String triggerSql(DataSource dataSource) {
         definition.requireComplete();
-        try (Connection tx = dataSource.getConnection()) {
+        try (Connection tx = new OutsideTransactionConnectionSource(dataSource).borrowForApplication()) {
             tx.setAutoCommit(false);
             try {
                 return new DefinitionAnalyzer(definition, new Sql(definition.schema), tx)

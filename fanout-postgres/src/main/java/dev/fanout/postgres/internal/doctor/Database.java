@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.doctor;
 
-import dev.fanout.postgres.internal.jdbc.OutsideTransactionConnectionSource;
+import dev.fanout.jdbc.internal.OutsideTransactionConnectionSource;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.TimeLimitedConnector;
@@ -32,7 +32,7 @@ final class Database {
 
     Database(DataSource dataSource, SchemaName schema, Duration timeout) {
         this.statements = new Statements(schema);
-        this.source = new OutsideTransactionConnectionSource(dataSource, statements);
+        this.source = new OutsideTransactionConnectionSource(dataSource);
         this.timeout = timeout;
     }
 

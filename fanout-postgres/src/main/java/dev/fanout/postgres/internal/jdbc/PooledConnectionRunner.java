@@ -2,6 +2,7 @@
 package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.FanoutException;
+import dev.fanout.jdbc.internal.OutsideTransactionConnectionSource;
 import dev.fanout.spi.Appends;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -29,8 +30,8 @@ public final class PooledConnectionRunner {
     private final Supplier<Duration> networkTimeout;
 
     /** Creates the sessions. {@code networkTimeout} supplies the network timeout for the engine's statements. */
-    public PooledConnectionRunner(DataSource pool, Statements statements, Supplier<Duration> networkTimeout) {
-        this.source = new OutsideTransactionConnectionSource(pool, statements);
+    public PooledConnectionRunner(DataSource pool, Supplier<Duration> networkTimeout) {
+        this.source = new OutsideTransactionConnectionSource(pool);
         this.networkTimeout = networkTimeout;
     }
 

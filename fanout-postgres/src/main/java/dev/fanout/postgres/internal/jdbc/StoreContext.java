@@ -49,7 +49,7 @@ public final class StoreContext {
     public StoreContext(SchemaName schema, DataSource pool, DirectConnections direct) {
         this.schema = schema;
         this.statements = new Statements(schema);
-        this.connectionRunner = new PooledConnectionRunner(pool, statements, this::networkTimeout);
+        this.connectionRunner = new PooledConnectionRunner(pool, this::networkTimeout);
         this.direct = direct;
         this.databaseGuard = new DatabaseGuard(statements, connectionRunner);
         this.requiredVersion = new RequiredVersion(this, connectionRunner);

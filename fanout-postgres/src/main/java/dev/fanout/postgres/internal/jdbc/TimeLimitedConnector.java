@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.jdbc;
 
+import dev.fanout.jdbc.internal.JtaSuspension;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
@@ -79,7 +80,7 @@ public final class TimeLimitedConnector {
         attempt.result.completeExceptionally(new SQLTransientConnectionException(
                 "no connection for " + purpose + " within " + timeout + ": the network or the server does not respond",
                 "08001"));
-        return awaitResult(attempt);
+        return JtaSuspension.wrap(awaitResult(attempt));
     }
 
     private synchronized Attempt begin(Source source) throws SQLException {

@@ -14,6 +14,7 @@ import dev.fanout.documents.internal.load.LoadHistory;
 import dev.fanout.documents.internal.runtime.Transactions;
 import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.jdbc.internal.OutsideTransactionConnectionSource;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -30,7 +31,7 @@ public final class ShadowAuditSource implements AuditSource {
     }
 
     private final Definition definition;
-    private final DataSource dataSource;
+    private final OutsideTransactionConnectionSource connections;
     private final Sql sql;
     private final ExpectedRows expected;
     private final LoadHistory history = new LoadHistory(Settings.defaults()::handlerTimeout);
@@ -39,7 +40,7 @@ public final class ShadowAuditSource implements AuditSource {
 
     public ShadowAuditSource(Definition definition, DataSource dataSource) {
         this.definition = definition;
-        this.dataSource = dataSource;
+        this.connections = new OutsideTransactionConnectionSource(dataSource);
         this.expected = new ExpectedRows(definition.name);
         this.sql = new Sql(definition.schema);
     }
@@ -71,7 +72,7 @@ public final class ShadowAuditSource implements AuditSource {
     }
 
     private <R> R call(Read<R> read) throws Exception {
-        try (Connection tx = dataSource.getConnection()) {
+        try (Connection tx = connections.borrowForApplication()) {
             boolean autoCommit = tx.getAutoCommit();
             tx.setAutoCommit(false);
             try {

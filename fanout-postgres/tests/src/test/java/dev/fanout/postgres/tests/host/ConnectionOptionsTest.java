@@ -15,8 +15,6 @@ import dev.fanout.Outcome;
 import dev.fanout.Queue;
 import dev.fanout.StartRefusedException;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
-import dev.fanout.postgres.internal.jdbc.SchemaName;
-import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.tests.kit.Diary;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.postgres.tests.kit.Shop;
@@ -127,8 +125,7 @@ class ConnectionOptionsTest {
     @ValueSource(strings = {"preferQueryMode=simple", "stringtype=unspecified", "prepareThreshold=-1"})
     void chained_statements_share_a_transaction_with(String options) {
         try (HikariDataSource pool = pool(database.name(), options)) {
-            PooledConnectionRunner connectionRunner =
-                    new PooledConnectionRunner(pool, new Statements(new SchemaName("fanout")), () -> Engines.PATIENCE);
+            PooledConnectionRunner connectionRunner = new PooledConnectionRunner(pool, () -> Engines.PATIENCE);
             for (int i = 0; i < ROUNDS; i++) {
                 String seen = connectionRunner.autocommit("reading a local setting", ConnectionOptionsTest::setAndRead);
                 assertThat(seen).as("execution %d", i).isEqualTo("set");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.postgres.internal.jdbc;
+package dev.fanout.jdbc.internal;
 
 import dev.fanout.FanoutException;
 import java.sql.Connection;
@@ -22,13 +22,16 @@ import org.slf4j.LoggerFactory;
  * thread's transaction. JDBC cannot distinguish that connection from one of a pool with {@code autoCommit=false}. So this class
  * returns any suspect connection unused and borrows again on a new thread, which has no transaction. The caller then uses that
  * second connection on its own thread. If the second connection is also in a transaction, the call is refused.
+ *
+ * <p>A JTA transaction is suspended instead: see {@link JtaSuspension}.
  */
 public final class OutsideTransactionConnectionSource {
 
     private static final Logger LOG = LoggerFactory.getLogger(OutsideTransactionConnectionSource.class);
 
+    private static final String HAS_WRITTEN = "select pg_catalog.pg_current_xact_id_if_assigned() is not null";
+
     private final DataSource pool;
-    private final Statements statements;
 
     /** HikariCP never shares a connection. Compared by name because HikariCP may be absent at run time. */
     private final boolean exclusive;
@@ -36,9 +39,8 @@ public final class OutsideTransactionConnectionSource {
     /** Whether the data source has returned a connection in autocommit mode, which then is its default. */
     private volatile boolean autoCommitByDefault;
 
-    public OutsideTransactionConnectionSource(DataSource pool, Statements statements) {
+    public OutsideTransactionConnectionSource(DataSource pool) {
         this.pool = pool;
-        this.statements = statements;
         this.exclusive = pool.getClass().getName().equals("com.zaxxer.hikari.HikariDataSource");
     }
 
@@ -52,16 +54,31 @@ public final class OutsideTransactionConnectionSource {
      * Borrows a connection for the application's statements. Stays on the calling thread where it can, because a routing data
      * source chooses the database by thread-local state.
      */
-    Connection borrowForApplication() throws SQLException {
+    public Connection borrowForApplication() throws SQLException {
         return borrow(exclusive || !inSpringTransaction());
     }
 
     /** If {@code trustIdle}, an idle connection of a pool with {@code autoCommit=false} counts as free. */
     private Connection borrow(boolean trustIdle) throws SQLException {
-        Connection first = pool.getConnection();
         if (exclusive) {
-            return first;
+            return pool.getConnection();
         }
+        return JtaSuspension.inTransaction() ? borrowOutsideJta(trustIdle) : borrowFree(trustIdle);
+    }
+
+    private Connection borrowOutsideJta(boolean trustIdle) throws SQLException {
+        try {
+            // On this thread, Spring's proxy would keep the unenlisted connection for the application's later
+            // statements.
+            return JtaSuspension.borrow(() -> inSpringTransaction() ? borrowSecond(false) : borrowFree(trustIdle));
+        } catch (SQLException e) {
+            // Agroal's timeout has no type or SQL state of its own.
+            throw String.valueOf(e.getMessage()).contains("acquisition timeout") ? poolExhausted(e) : e;
+        }
+    }
+
+    private Connection borrowFree(boolean trustIdle) throws SQLException {
+        Connection first = pool.getConnection();
         try {
             if (isFree(first, trustIdle)) {
                 return first;
@@ -71,7 +88,10 @@ public final class OutsideTransactionConnectionSource {
             throw e;
         }
         release(first);
-        boolean shared = !first.isClosed();
+        return borrowSecond(!first.isClosed());
+    }
+
+    private Connection borrowSecond(boolean shared) throws SQLException {
         Connection second = borrowOnNewThread();
         try {
             refuseIfInTransaction(second, shared);
@@ -115,8 +135,8 @@ public final class OutsideTransactionConnectionSource {
         connection.commit();
     }
 
-    private boolean hasWritten(Connection connection) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(statements.get("jdbc/has-written"));
+    private static boolean hasWritten(Connection connection) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(HAS_WRITTEN);
                 ResultSet row = statement.executeQuery()) {
             return row.next() && row.getBoolean(1);
         }
@@ -167,19 +187,22 @@ public final class OutsideTransactionConnectionSource {
 
     private static SQLException explained(ExecutionException failure) {
         if (failure.getCause() instanceof SQLTransientConnectionException timeout && timeout.getCause() == null) {
-            SQLException explained = new SQLTransientConnectionException(
-                    timeout.getMessage() + " (a call inside a transaction of the application needs a second connection:"
-                            + " enlarge the pool, or make the call outside the transaction)",
-                    timeout.getSQLState());
-            explained.addSuppressed(timeout);
-            return explained;
+            return poolExhausted(timeout);
         }
         return failure.getCause() instanceof SQLException sql
                 ? sql
                 : new SQLException(
-                        "borrowing a connection outside the calling thread's transaction failed: "
-                                + SqlFailures.reason(failure),
+                        "borrowing a connection outside the calling thread's transaction failed: " + failure.getCause(),
                         failure.getCause());
+    }
+
+    private static SQLException poolExhausted(SQLException timeout) {
+        SQLException explained = new SQLTransientConnectionException(
+                timeout.getMessage() + " (a call inside a transaction of the application needs a second connection:"
+                        + " enlarge the pool, or make the call outside the transaction)",
+                timeout.getSQLState());
+        explained.addSuppressed(timeout);
+        return explained;
     }
 
     private static void release(Connection connection) {
