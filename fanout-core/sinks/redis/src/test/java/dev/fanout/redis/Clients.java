@@ -24,14 +24,12 @@ final class Clients {
     private Clients() {}
 
     static UnifiedJedis single(int port) {
-        String host = RedisServer.HOST;
-        // snippet: redis-client
         ConnectionPoolConfig pool = new ConnectionPoolConfig();
         pool.setMaxWait(Duration.ofSeconds(5)); // the default waits indefinitely
-        UnifiedJedis redis =
-                RedisClient.builder().hostAndPort(host, port).poolConfig(pool).build();
-        // end
-        return redis;
+        return RedisClient.builder()
+                .hostAndPort(RedisServer.HOST, port)
+                .poolConfig(pool)
+                .build();
     }
 
     /** Creates the manual's account on the servers, and connects with it. */
