@@ -302,6 +302,10 @@ public enum ProblemKind {
             Rule.VARIES,
             "Entities share a key in a compacted topic.",
             "Give each its own key or turn compaction off, then rebuild."),
+    RABBITMQ_TLS_UNVERIFIED(
+            Rule.WARNING,
+            "The sink's TLS connection does not verify the host name, and may trust any certificate.",
+            "Verify the certificate and the host name."),
     FILTER_ROLLOUT(
             Rule.ERROR_BUT_HEALTHY,
             "Nodes filtered events that another release accepts.",

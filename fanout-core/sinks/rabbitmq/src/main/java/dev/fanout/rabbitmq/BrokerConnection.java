@@ -3,19 +3,15 @@ package dev.fanout.rabbitmq;
 
 import com.rabbitmq.client.Address;
 import com.rabbitmq.client.Connection;
-import com.rabbitmq.client.ConnectionFactory;
-import com.rabbitmq.client.observation.ObservationCollector;
 import dev.fanout.Outcome;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,45 +35,13 @@ final class BrokerConnection {
         this.onBlocked = onBlocked;
     }
 
-    /** Returns the sink's copy of the application's factory. */
-    static ConnectionFactory settings(ConnectionFactory given, Duration timeout) {
-        if (hasTlsForNettyOnly(given)) {
-            throw new IllegalArgumentException(
-                    "the factory configures TLS for Netty only, but the sink uses blocking I/O: call useSslProtocol on it");
-        }
-        ConnectionFactory copy = given.clone();
-        // A recovered channel would restart its sequence numbers, and never confirm the messages in flight.
-        copy.setAutomaticRecoveryEnabled(false);
-        // Only blocking I/O exposes the socket, which abort() needs.
-        copy.useBlockingIo();
-        // A collector would replace the event's trace context with that of the writer thread.
-        copy.setObservationCollector(ObservationCollector.NO_OP);
-        // Leave time to try another node of a cluster.
-        int connectMillis = (int) timeout.dividedBy(4).toMillis();
-        if (copy.getConnectionTimeout() == 0 || copy.getConnectionTimeout() > connectMillis) {
-            copy.setConnectionTimeout(connectMillis);
-        }
-        return copy;
-    }
-
-    /** Netty's settings have no getter, and older clients lack them. */
-    private static boolean hasTlsForNettyOnly(ConnectionFactory given) {
-        ConnectionFactory probe = given.clone();
-        probe.setSslContextFactory(null);
-        return probe.isSSL() && !(probe.getSocketFactory() instanceof SSLSocketFactory);
-    }
-
-    void open(ConnectionFactory settings, List<Address> addresses) throws IOException, TimeoutException {
-        ConnectionFactory factory = settings.clone();
-        factory.setSocketConfigurator(created -> {
+    void open(ConnectionSettings settings, List<Address> addresses) throws IOException, TimeoutException {
+        Connection opened = settings.connect(addresses, created -> {
             socket = created;
             if (aborted) {
                 throw new SocketException("the sink has abandoned this connection");
             }
-            settings.getSocketConfigurator().configure(created);
         });
-        Connection opened =
-                addresses.isEmpty() ? factory.newConnection("fanout") : factory.newConnection(addresses, "fanout");
         opened.addBlockedListener(
                 reason -> {
                     blockedBy = reason;

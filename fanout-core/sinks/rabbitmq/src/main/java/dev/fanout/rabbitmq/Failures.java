@@ -7,6 +7,7 @@ import com.rabbitmq.client.ShutdownSignalException;
 import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
+import java.security.cert.CertificateException;
 import org.jspecify.annotations.Nullable;
 
 /** Turns what went wrong into outcomes that name the cause and the remedy. */
@@ -55,6 +56,12 @@ record Failures(String exchange) {
     Outcome of(Throwable failure) {
         Throwable root = failure;
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof CertificateException) {
+                return outage(
+                        String.valueOf(cause.getMessage()),
+                        "check the broker's certificate against the trust store and the host name",
+                        failure);
+            }
             if (cause instanceof PossibleAuthenticationFailureException) {
                 return outage(String.valueOf(cause.getMessage()), "correct the credentials", failure);
             }

@@ -2,7 +2,6 @@
 package dev.fanout.rabbitmq;
 
 import com.rabbitmq.client.Address;
-import com.rabbitmq.client.ConnectionFactory;
 import dev.fanout.Outcome;
 import java.util.List;
 import java.util.Set;
@@ -27,7 +26,7 @@ final class Publisher {
 
     private static final int CLOSE_MILLIS = 2_000;
 
-    private final ConnectionFactory settings;
+    private final ConnectionSettings settings;
     private final List<Address> addresses;
     private final Failures failures;
     private final Set<CompletableFuture<Outcome>> unanswered = ConcurrentHashMap.newKeySet();
@@ -40,7 +39,7 @@ final class Publisher {
     private volatile @Nullable BrokerConnection connection;
     private volatile boolean closed;
 
-    Publisher(ConnectionFactory settings, List<Address> addresses, String exchange) {
+    Publisher(ConnectionSettings settings, List<Address> addresses, String exchange) {
         this.settings = settings;
         this.addresses = addresses;
         this.failures = new Failures(exchange);

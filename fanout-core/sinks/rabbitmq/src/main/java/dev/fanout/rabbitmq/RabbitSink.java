@@ -10,6 +10,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
+import dev.fanout.Status;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,6 +43,7 @@ public final class RabbitSink implements Projection, AutoCloseable {
     /** Enough unconfirmed messages to share the broker's disk writes. A failure repeats at most this many. */
     private static final int WINDOW = 1_024;
 
+    private final ConnectionSettings settings;
     private final MessageLayout layout;
     private final Publisher publisher;
     private final AsyncSink batches;
@@ -49,9 +51,9 @@ public final class RabbitSink implements Projection, AutoCloseable {
 
     private RabbitSink(Builder builder) {
         this.timeout = builder.timeout;
+        this.settings = new ConnectionSettings(builder.factory, timeout);
         this.layout = new MessageLayout(builder.source, builder.routingKey, builder.listedKeys);
-        this.publisher =
-                new Publisher(BrokerConnection.settings(builder.factory, timeout), builder.addresses, builder.exchange);
+        this.publisher = new Publisher(settings, builder.addresses, builder.exchange);
         this.batches = new AsyncSink(timeout, WINDOW) {
             @Override
             protected CompletionStage<?> send(Event event) {
@@ -64,7 +66,8 @@ public final class RabbitSink implements Projection, AutoCloseable {
      * Starts to configure a sink.
      *
      * @param factory the broker's address, credentials and TLS settings. The sink uses a copy, with blocking I/O and
-     *     without automatic recovery, and reconnects by itself
+     *     without automatic recovery, and reconnects by itself. If that fails, it tries the factory's current
+     *     credentials and SSL context
      * @param exchange the exchange; the empty text is the default exchange, whose routing keys are the queues' names
      * @return a builder
      * @throws IllegalArgumentException if the exchange's name has more than 255 bytes
@@ -90,6 +93,12 @@ public final class RabbitSink implements Projection, AutoCloseable {
                     publisher.disconnect(new TimeoutException("no confirm within " + timeout.toMillis() + " ms")));
         }
         return outcomes;
+    }
+
+    /** Warns if the sink connects with TLS but does not verify the broker's host name. */
+    @Override
+    public List<Status.Problem> storeProblems() {
+        return settings.problems();
     }
 
     /** Leaves the queues as they are. A rebuild publishes the history again. */

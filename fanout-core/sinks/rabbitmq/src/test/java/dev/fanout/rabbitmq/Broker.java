@@ -47,12 +47,12 @@ final class Broker {
 
     private static final Path SERVER =
             Path.of(System.getProperty("fanout.rabbitmq.server", "/usr/lib/rabbitmq/bin/rabbitmq-server"));
-    private static final String PASSWORD = "test-only";
+    static final String PASSWORD = "test-only";
 
     private static Broker shared;
 
     final int port = freePort();
-    private final int tlsPort = freePort();
+    final int tlsPort = freePort();
     private final int distributionPort = freePort();
     private final int epmdPort = freePort();
     private final String cookie = UUID.randomUUID().toString();
@@ -140,13 +140,26 @@ final class Broker {
         return factory;
     }
 
-    ConnectionFactory tlsFactory() throws Exception {
+    Path keyStore() {
+        return directory.resolve("server.p12");
+    }
+
+    String certificate() throws Exception {
+        return pem("CERTIFICATE", keys.getCertificate("server").getEncoded());
+    }
+
+    /** Returns a context that trusts the broker's certificate. */
+    SSLContext sslContext() throws Exception {
         TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
         trust.init(keys);
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(null, trust.getTrustManagers(), null);
+        return context;
+    }
+
+    ConnectionFactory tlsFactory() throws Exception {
         ConnectionFactory factory = factory(tlsPort);
-        factory.useSslProtocol(context);
+        factory.useSslProtocol(sslContext());
         factory.enableHostnameVerification();
         return factory;
     }
@@ -251,7 +264,7 @@ final class Broker {
     }
 
     private KeyStore createCertificate() throws Exception {
-        File file = directory.resolve("server.p12").toFile();
+        File file = keyStore().toFile();
         run(
                 Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
                 "-genkeypair",
@@ -260,7 +273,7 @@ final class Broker {
                 "-keyalg",
                 "RSA",
                 "-dname",
-                "CN=localhost",
+                "CN=broker",
                 "-ext",
                 "san=ip:" + HOST,
                 "-storepass",

@@ -52,7 +52,7 @@ class RabbitPageTest {
         String uri = "amqp://" + Broker.HOST + ":" + broker.port;
         // snippet: rabbit-sink
         ConnectionFactory factory = new ConnectionFactory();
-        factory.setUri(uri); // amqp://user:password@host:5672/vhost
+        factory.setUri(uri); // amqp://user:password@host:5672/vhost; for amqps, see TLS below
         RabbitSink sink = RabbitSink.builder(factory, "shop").build();
         builder.child("orders-to-rabbit", c -> c.of("orders").selfGated(sink));
         // end

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.rabbitmq;
+
+import com.rabbitmq.client.Address;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.SocketConfigurator;
+import com.rabbitmq.client.observation.ObservationCollector;
+import dev.fanout.FanoutException;
+import dev.fanout.Status.Problem;
+import dev.fanout.Status.Severity;
+import java.io.IOException;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens connections with a copy of the application's factory. Only the writer thread calls {@link #connect}.
+ *
+ * <p>An application may reuse its factory for another user or broker. The sink therefore adopts changed credentials
+ * only when its own fail, and only if the factory still names the same broker.
+ */
+final class ConnectionSettings {
+
+    private final ConnectionFactory original;
+    private final Duration timeout;
+
+    private ConnectionFactory current;
+    private volatile List<Problem> problems = List.of();
+
+    ConnectionSettings(ConnectionFactory original, Duration timeout) {
+        this.original = original;
+        this.timeout = timeout;
+        this.current = copy(original, timeout);
+    }
+
+    /** Opens a connection. Passes each socket to {@code onSocket} before it connects. */
+    Connection connect(List<Address> addresses, SocketConfigurator onSocket) throws IOException, TimeoutException {
+        try {
+            return connect(current, addresses, onSocket);
+        } catch (IOException failure) {
+            if (!broker(original).equals(broker(current))
+                    || credentials(original).equals(credentials(current))) {
+                throw failure;
+            }
+            ConnectionFactory rotated = copy(original, timeout);
+            Connection connection = connect(rotated, addresses, onSocket);
+            current = rotated;
+            return connection;
+        }
+    }
+
+    private Connection connect(ConnectionFactory settings, List<Address> addresses, SocketConfigurator onSocket)
+            throws IOException, TimeoutException {
+        String host =
+                addresses.isEmpty() ? settings.getHost() : addresses.get(0).getHost();
+        ConnectionFactory factory = settings.clone();
+        factory.setSocketConfigurator(socket -> {
+            onSocket.configure(socket);
+            settings.getSocketConfigurator().configure(socket);
+            problems = skipsHostNameCheck(socket) ? List.of(unverified(host)) : List.of();
+        });
+        return addresses.isEmpty() ? factory.newConnection("fanout") : factory.newConnection(addresses, "fanout");
+    }
+
+    /** Returns the problems of the last connection attempt's TLS settings. */
+    List<Problem> problems() {
+        return problems;
+    }
+
+    private static List<@Nullable Object> broker(ConnectionFactory factory) {
+        return Arrays.asList(factory.getHost(), factory.getPort(), factory.getVirtualHost());
+    }
+
+    /** The socket factory holds the client's certificate and the trusted ones. */
+    private static List<@Nullable Object> credentials(ConnectionFactory factory) {
+        return Arrays.asList(factory.getUsername(), factory.getPassword(), factory.getSocketFactory());
+    }
+
+    /** The JDK hides a socket's trust manager, but the client's trust-all modes also omit the host name check. */
+    private static boolean skipsHostNameCheck(Socket socket) {
+        if (!(socket instanceof SSLSocket tls)) {
+            return false;
+        }
+        String algorithm = tls.getSSLParameters().getEndpointIdentificationAlgorithm();
+        return algorithm == null || algorithm.isEmpty();
+    }
+
+    private static Problem unverified(String host) {
+        return new Problem(
+                "rabbitmq_tls_unverified",
+                host,
+                Severity.WARNING,
+                "The TLS connection to RabbitMQ at " + host + " does not verify the host name, and may trust any"
+                        + " certificate. Another server could receive the credentials and the events.",
+                "Call both useSslProtocol(SSLContext) and enableHostnameVerification() on the factory. In Spring Boot,"
+                        + " keep spring.rabbitmq.ssl.validate-server-certificate and verify-hostname true, and use"
+                        + " trust-store instead of bundle.");
+    }
+
+    private static ConnectionFactory copy(ConnectionFactory given, Duration timeout) {
+        if (hasTlsForNettyOnly(given)) {
+            throw new IllegalArgumentException(
+                    "the factory configures TLS for Netty only, but the sink uses blocking I/O: call useSslProtocol on it");
+        }
+        ConnectionFactory copy = given.clone();
+        // A recovered channel would restart its sequence numbers, and never confirm the messages in flight.
+        copy.setAutomaticRecoveryEnabled(false);
+        // Only blocking I/O exposes the socket, which BrokerConnection.abort() needs.
+        useBlockingIo(copy);
+        // A collector would replace the event's trace context with that of the writer thread.
+        copy.setObservationCollector(ObservationCollector.NO_OP);
+        // Leave time to try another node of a cluster.
+        int connectMillis = (int) timeout.dividedBy(4).toMillis();
+        if (copy.getConnectionTimeout() == 0 || copy.getConnectionTimeout() > connectMillis) {
+            copy.setConnectionTimeout(connectMillis);
+        }
+        return copy;
+    }
+
+    /** Netty's settings have no getter, and older clients lack them. */
+    private static boolean hasTlsForNettyOnly(ConnectionFactory given) {
+        ConnectionFactory probe = given.clone();
+        probe.setSslContextFactory(null);
+        return probe.isSSL() && !(probe.getSocketFactory() instanceof SSLSocketFactory);
+    }
+
+    /** Uses reflection, because the method has another return type in amqp-client 5.27. */
+    private static void useBlockingIo(ConnectionFactory factory) {
+        try {
+            ConnectionFactory.class.getMethod("useBlockingIo").invoke(factory);
+        } catch (ReflectiveOperationException failure) {
+            throw new FanoutException("cannot select blocking I/O: use amqp-client 5.25 or a later 5.x", failure);
+        }
+    }
+}
