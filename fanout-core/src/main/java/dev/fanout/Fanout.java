@@ -24,6 +24,7 @@ import dev.fanout.spi.Appends.Work;
 import dev.fanout.spi.Causes;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.AcceptedLosses;
+import dev.fanout.spi.internal.DeliveryScope;
 import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.time.Instant;
@@ -82,6 +83,21 @@ public final class Fanout<T> implements AutoCloseable {
      */
     public static <T> FanoutBuilder<T> builder(Store<T> store) {
         return new FanoutBuilder<>(Objects.requireNonNull(store, "store"));
+    }
+
+    /**
+     * Tells the engine that a self-gated store holds a higher version than an event, or the same version with other
+     * content. Call it on the thread that runs {@link Projection#apply}, and acknowledge the event as usual.
+     *
+     * <p>The engine ignores a conflict that a repeated delivery can explain. If the stored version came from another
+     * database, the status shows the error {@code foreign_version} until the child is rebuilt. This method does not
+     * block, and does nothing unless an engine is delivering the event on this thread.
+     *
+     * @param event the delivered event
+     * @param storedGateVersion the {@link Event#gateVersion()} that the store holds for the event's entity
+     */
+    public static void versionConflict(Event event, long storedGateVersion) {
+        DeliveryScope.versionConflict(Objects.requireNonNull(event, "event"), storedGateVersion);
     }
 
     /**

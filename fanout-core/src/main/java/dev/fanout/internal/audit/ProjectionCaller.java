@@ -108,7 +108,8 @@ final class ProjectionCaller<T> {
         @Override
         public Optional<String> deliver(@Nullable Object tx) throws InterruptedException {
             try {
-                List<Outcome> outcomes = DeliveryScope.call(true, () -> Optional.of(event), null, () -> apply(tx));
+                List<Outcome> outcomes = DeliveryScope.call(
+                        true, () -> Optional.of(event), null, (repaired, stored) -> {}, () -> apply(tx));
                 Outcome outcome = outcomes.isEmpty() ? null : outcomes.get(0);
                 if (outcome instanceof Outcome.Failed failed) {
                     return Optional.of(FailureText.summary(failed.cause()));

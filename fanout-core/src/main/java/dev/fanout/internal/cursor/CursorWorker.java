@@ -11,6 +11,7 @@ import dev.fanout.internal.delivery.ChildFilterRunner;
 import dev.fanout.internal.delivery.ChildTombstoneRouter;
 import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.DeliveryResult;
+import dev.fanout.internal.delivery.ForeignVersionDetector;
 import dev.fanout.internal.delivery.ProjectionInvoker;
 import dev.fanout.internal.delivery.RetryTracker;
 import dev.fanout.internal.log.CursorStoreAccess;
@@ -124,8 +125,11 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
                 DeliveryGaps.isMarked(attachment) ? attachment.declared() : null);
         this.cursorState = new CursorState<>(
                 lease, attachment, partition.partition(), cursorStoreAccess.cursors(), settings.slabRecords());
-        this.batchDelivery = childRuntime.batchDelivery(
+        BatchDelivery<T> delivery = childRuntime.batchDelivery(
                 attachment.child(), cursorStoreAccess, projectionInvoker, cursorState, owned, platform);
+        this.batchDelivery = childRuntime.spec().projection() == null
+                ? delivery
+                : ForeignVersionDetector.wrap(delivery, projectionInvoker, cursorStoreAccess, attachment, lease, owned);
         ChildTombstoneRouter tombstoneRouter = new ChildTombstoneRouter(
                 lease,
                 attachment,

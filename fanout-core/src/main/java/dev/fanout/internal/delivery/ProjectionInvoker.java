@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +28,9 @@ public final class ProjectionInvoker {
     private final int incarnation;
     private final @Nullable String childWithGaps;
     private final AtomicLong eventsPassed = new AtomicLong();
+    private final AtomicLong failedCalls = new AtomicLong();
     private volatile boolean excludesUnread;
+    private volatile ObjLongConsumer<Event> conflicts = (event, stored) -> {};
 
     /** Creates the invoker of a partition. Delivered events carry the given database incarnation. */
     public ProjectionInvoker(
@@ -58,7 +61,11 @@ public final class ProjectionInvoker {
 
     /** Calls the projection on the current thread. */
     DeliveryResult call(List<Event> events, ProjectionCall projection) {
-        return call(events, projection, () -> CallWatchdog.FOREVER);
+        DeliveryResult result = call(events, projection, () -> CallWatchdog.FOREVER);
+        if (result.failedAsWhole()) {
+            failedCalls.incrementAndGet();
+        }
+        return result;
     }
 
     /**
@@ -110,12 +117,22 @@ public final class ProjectionInvoker {
     private List<Outcome> applyTracked(List<Event> events, boolean replayed, ProjectionCall projection)
             throws Exception {
         ReadTrackingList tracked = new ReadTrackingList(events);
-        List<Outcome> outcomes =
-                DeliveryScope.call(replayed, tracked::furthestRead, childWithGaps, () -> projection.apply(tracked));
+        List<Outcome> outcomes = DeliveryScope.call(
+                replayed, tracked::furthestRead, childWithGaps, conflicts, () -> projection.apply(tracked));
         if (excludesUnread && outcomes != null) {
             eventsPassed.addAndGet(Math.min(0, Math.max(outcomes.size(), tracked.readUpTo()) - events.size()));
         }
         return outcomes;
+    }
+
+    /** Returns the number of calls outside a transaction that have failed as a whole. */
+    long failedCalls() {
+        return failedCalls.get();
+    }
+
+    /** Sets the receiver of the projection's version conflicts, which concurrent calls share. */
+    void onVersionConflict(ObjLongConsumer<Event> receiver) {
+        conflicts = receiver;
     }
 
     /** Sets whether {@link #eventsPassed()} leaves out the events behind a failure that the projection has not read. */

@@ -11,6 +11,7 @@ import dev.fanout.spi.internal.LogHeads;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The stores that a cursor reads records from and writes checkpoints to.
@@ -18,6 +19,7 @@ import java.util.function.Supplier;
  * @param clock reads the database clock
  * @param source what {@code log} reads
  * @param erasureEvidence reads who may hold data of erased entities
+ * @param store the whole store, for checking version conflicts; null to ignore them
  * @param <T> the transaction handle of the store
  */
 public record CursorStoreAccess<T>(
@@ -28,7 +30,8 @@ public record CursorStoreAccess<T>(
         Supplier<Instant> clock,
         RecordSourceKind source,
         ErasureEvidence erasureEvidence,
-        Optional<LogHeads> logHeads) {
+        Optional<LogHeads> logHeads,
+        @Nullable Store<T> store) {
 
     /** Creates the access to a store that keeps no evidence for erasures. */
     public CursorStoreAccess(
@@ -38,7 +41,7 @@ public record CursorStoreAccess<T>(
             Queues queues,
             Supplier<Instant> clock,
             RecordSourceKind source) {
-        this(log, cursors, parked, queues, clock, source, ErasureEvidence.NONE, Optional.empty());
+        this(log, cursors, parked, queues, clock, source, ErasureEvidence.NONE, Optional.empty(), null);
     }
 
     /** Returns the stores for reading the published log with the stored cursors. */
@@ -51,7 +54,8 @@ public record CursorStoreAccess<T>(
                 store.retention()::now,
                 RecordSourceKind.LOG,
                 ErasureEvidence.of(store),
-                store.extension(LogHeads.class));
+                store.extension(LogHeads.class),
+                store);
     }
 
     /** Returns a copy that reads a sequential source, such as the history, in place of the log. */
@@ -64,6 +68,7 @@ public record CursorStoreAccess<T>(
                 clock,
                 RecordSourceKind.HISTORY,
                 erasureEvidence,
-                Optional.empty());
+                Optional.empty(),
+                store);
     }
 }

@@ -13,6 +13,7 @@ import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.cluster.RevokedLeaseTracker;
 import dev.fanout.internal.cursor.ChildRuntime;
 import dev.fanout.internal.cursor.CursorContext;
+import dev.fanout.internal.delivery.ForeignVersionDetector;
 import dev.fanout.internal.lag.StoreProblemReporter;
 import dev.fanout.internal.runtime.ContextCalls;
 import dev.fanout.internal.runtime.FailureText;
@@ -207,7 +208,16 @@ public record RebuildWorkerFactory<T>(
                 resetServing();
                 return true;
             });
-            IncompleteRebuilds.resolve(store, child.name(), rebuild.generation());
+            resolveProblemsOf(rebuild.generation());
+        }
+
+        /** Ends the reports about the content of a generation that was emptied or dropped. */
+        private void resolveProblemsOf(int generation) {
+            IncompleteRebuilds.resolve(store, child.name(), generation);
+            ForeignVersionDetector.resolve(store, child.name(), generation);
+            layout.attachment(child.name()).stream()
+                    .flatMap(attached -> attached.formerNames().stream())
+                    .forEach(name -> ForeignVersionDetector.resolve(store, name, generation));
         }
 
         private void resetServing() throws Exception {
@@ -265,7 +275,7 @@ public record RebuildWorkerFactory<T>(
                         dropped,
                         child.name());
             }
-            IncompleteRebuilds.resolve(store, child.name(), dropped);
+            resolveProblemsOf(dropped);
         }
 
         @Override

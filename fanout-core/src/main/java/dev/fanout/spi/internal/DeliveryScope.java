@@ -5,10 +5,11 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Tells the timer calls of a projection which events their thread is applying. */
+/** Connects a projection's timer calls and version conflicts to the delivery that runs on its thread. */
 public final class DeliveryScope {
 
     private static final ThreadLocal<@Nullable DeliveryScope> CURRENT = new ThreadLocal<>();
@@ -16,11 +17,17 @@ public final class DeliveryScope {
     private final boolean replay;
     private final Supplier<Optional<Event>> event;
     private final @Nullable String childWithGaps;
+    private final ObjLongConsumer<Event> conflicts;
 
-    private DeliveryScope(boolean replay, Supplier<Optional<Event>> event, @Nullable String childWithGaps) {
+    private DeliveryScope(
+            boolean replay,
+            Supplier<Optional<Event>> event,
+            @Nullable String childWithGaps,
+            ObjLongConsumer<Event> conflicts) {
         this.replay = replay;
         this.event = event;
         this.childWithGaps = childWithGaps;
+        this.conflicts = conflicts;
     }
 
     /**
@@ -28,16 +35,29 @@ public final class DeliveryScope {
      *
      * @param event supplies the event that is being applied, or a later one of the batch
      * @param childWithGaps the child's name, if its replays may include events that it never received
+     * @param conflicts receives the event and the stored gate version of each version conflict
      */
     public static <R> R call(
-            boolean replay, Supplier<Optional<Event>> event, @Nullable String childWithGaps, Callable<R> code)
+            boolean replay,
+            Supplier<Optional<Event>> event,
+            @Nullable String childWithGaps,
+            ObjLongConsumer<Event> conflicts,
+            Callable<R> code)
             throws Exception {
         DeliveryScope outer = CURRENT.get();
-        CURRENT.set(new DeliveryScope(replay, event, childWithGaps));
+        CURRENT.set(new DeliveryScope(replay, event, childWithGaps, conflicts));
         try {
             return code.call();
         } finally {
             CURRENT.set(outer);
+        }
+    }
+
+    /** Passes a version conflict to the calling thread's delivery, if there is one. */
+    public static void versionConflict(Event event, long storedGateVersion) {
+        DeliveryScope scope = CURRENT.get();
+        if (scope != null) {
+            scope.conflicts.accept(event, storedGateVersion);
         }
     }
 

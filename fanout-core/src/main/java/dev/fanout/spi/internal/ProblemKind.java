@@ -90,6 +90,10 @@ public enum ProblemKind {
             Rule.VARIES,
             "The store was emptied, recreated or replaced.",
             "Rebuild the child. Repeat a rebuild that was running."),
+    FOREIGN_VERSION(
+            Rule.ERROR,
+            "The store holds versions that this database did not issue, and ignores events up to them.",
+            "Check that nothing else feeds the store, then run `fanout rebuild CHILD`."),
     STORE_UNCHECKED(
             Rule.WARNING,
             "`storeId()` fails, so fanout cannot tell whether the store was emptied.",

@@ -3,6 +3,7 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.Fanout;
 import dev.fanout.FanoutException;
 import dev.fanout.Inspectable;
 import dev.fanout.Outcome;
@@ -247,12 +248,26 @@ class SimulatedChild implements Projection, TransactionalProjection<MemoryTransa
             if (!outcome.acknowledged()) {
                 fail();
             } else if (tx == null) {
+                reportConflict();
                 context.externalStores().apply(child, generation, event);
                 context.model().acknowledged(target, ownership.lease(), entry);
             } else {
                 write(tx, entry);
             }
             return outcome;
+        }
+
+        /** A false alarm violates {@link Invariant#HEALTH}. The engine recognizes first deliveries by the database clock. */
+        private void reportConflict() {
+            if (context.options().has(Use.VERSION_CONFLICTS)
+                    && !context.options().has(Fault.CLOCK_JUMPS)) {
+                Long stored = context.externalStores()
+                        .versions(child, generation, event.entity())
+                        .floor(Long.MAX_VALUE);
+                if (stored != null && stored >= event.version()) {
+                    Fanout.versionConflict(event, event.gateVersion() - event.version() + stored);
+                }
+            }
         }
 
         /** Writes an effect in the transaction, whose connection may have been lost meanwhile. */

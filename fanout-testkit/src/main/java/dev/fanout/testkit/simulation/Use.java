@@ -34,5 +34,7 @@ public enum Use {
     /** Releases with different delays for the same child run at the same time. */
     DELAY_ROLLOUTS,
     /** A child also resolves the change table of documents. */
-    DOCUMENT_CHANGES
+    DOCUMENT_CHANGES,
+    /** External stores report each repeated or late write as a version conflict, which must raise no problem. */
+    VERSION_CONFLICTS
 }

@@ -7,6 +7,7 @@ import static java.util.stream.Collectors.toMap;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.Fanout;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.opensearch.ConflictResolver.Decision;
@@ -349,6 +350,10 @@ final class BulkWriter {
         if (stored != null && keys.belongsToAnother(write.event.entity(), stored)) {
             write.outcome = write.event.deleted() ? Outcome.applied() : outcomes.idTaken();
         } else if (deletedVersion >= document.gateVersion()) {
+            long highest = Math.max(deletedVersion, stamp == null ? 0 : stamp.gateVersion());
+            if (highest > document.gateVersion() || !document.isTombstone()) {
+                Fanout.versionConflict(write.event, highest);
+            }
             if (stored == null || (stamp != null && stamp.gateVersion() > deletedVersion)) {
                 write.outcome = Outcome.applied();
             } else {

@@ -3,6 +3,7 @@ package dev.fanout.opensearch;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.Fanout;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +42,9 @@ final class ConflictResolver {
         Stamp stamp = stored.stamp();
         if (stamp == null) {
             return decideWithoutStamp(event, stored, sameEntity);
+        }
+        if (stamp.gateVersion() >= document.gateVersion() && !stored.isFrom(document)) {
+            Fanout.versionConflict(event, stamp.gateVersion());
         }
         // An erasure turns an event into a tombstone of the same version, which must win in either order.
         if (stamp.gateVersion() == document.gateVersion() && stamp.checksum() != document.checksum()) {

@@ -4,6 +4,7 @@ package dev.fanout.redis;
 import static dev.fanout.redis.Script.bytes;
 
 import dev.fanout.Event;
+import dev.fanout.Fanout;
 import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
@@ -11,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.UnifiedJedis;
@@ -27,14 +29,16 @@ final class BatchWriter {
     /**
      * The arguments are the gate version, the expiry in milliseconds (0 for none) and the value, if there is one.
      * Versions are compared by length and then as text, because a Lua number is exact only up to 2^53. HDEL comes first
-     * so that a server at its memory limit still accepts deletions.
+     * so that a server at its memory limit still accepts deletions. Returns the stored version if it is higher, or equal with
+     * another value, and otherwise a number.
      */
     static final String SCRIPT = """
             local key, version = KEYS[1], ARGV[1]
             local held = redis.call('HGET', key, 'version')
             if held and (#held > #version or (#held == #version and held >= version))
                 and held:find('^[1-9]%d*$') then
-              return 0
+              local conflict = held ~= version or redis.call('HGET', key, 'value') ~= (ARGV[3] or false)
+              return conflict and held or 0
             end
             if ARGV[3] then
               redis.call('HSET', key, 'version', version, 'value', ARGV[3])
@@ -55,7 +59,7 @@ final class BatchWriter {
      * no replica has its first write.
      */
     private static final String ALWAYS_WRITING =
-            SCRIPT.replace("return 0", "redis.call('HSET', key, 'version', held) return 0");
+            SCRIPT.replace("return conflict", "redis.call('HSET', key, 'version', held) return conflict");
 
     private static final byte[] NO_EXPIRY = bytes("0");
 
@@ -106,8 +110,9 @@ final class BatchWriter {
         List<Outcome> outcomes = new ArrayList<>(batch.size());
         while (outcomes.size() < batch.size()) {
             List<Script.Call> calls = new ArrayList<>();
-            Outcome refusal = prepare(batch.subList(outcomes.size(), batch.size()), calls);
-            Outcome failure = send(calls, outcomes, deadline);
+            List<Event> events = batch.subList(outcomes.size(), batch.size());
+            Outcome refusal = prepare(events, calls);
+            Outcome failure = send(events, calls, outcomes, deadline);
             if (failure == null) {
                 failure = refusal;
             }
@@ -156,9 +161,9 @@ final class BatchWriter {
     }
 
     /** Adds an outcome for each acknowledged call. Returns the outcome of the first other call, if any. */
-    private @Nullable Outcome send(List<Script.Call> calls, List<Outcome> outcomes, long deadline) {
+    private @Nullable Outcome send(List<Event> events, List<Script.Call> calls, List<Outcome> outcomes, long deadline) {
         try {
-            return sendAndConfirm(calls, outcomes, deadline);
+            return sendAndConfirm(events, calls, outcomes, deadline);
         } catch (OutageException unconfirmed) {
             return Outcome.failed(unconfirmed);
         } catch (InterruptedException interrupted) {
@@ -167,15 +172,19 @@ final class BatchWriter {
         }
     }
 
-    private @Nullable Outcome sendAndConfirm(List<Script.Call> calls, List<Outcome> outcomes, long deadline)
+    private @Nullable Outcome sendAndConfirm(
+            List<Event> events, List<Script.Call> calls, List<Outcome> outcomes, long deadline)
             throws InterruptedException {
         List<Client.Reply<Object>> replies = pipeline(calls);
         Outcome failure = null;
         int written = 0;
         for (; written < calls.size(); written++) {
-            if (!replies.get(written).succeeded()) {
-                Outcome outcome =
-                        written > 0 && isPast(deadline) ? Outcome.retry(Duration.ZERO) : sendAlone(calls.get(written));
+            if (replies.get(written).succeeded()) {
+                reportConflict(events.get(written), replies.get(written).value());
+            } else {
+                Outcome outcome = written > 0 && isPast(deadline)
+                        ? Outcome.retry(Duration.ZERO)
+                        : sendAlone(events.get(written), calls.get(written));
                 if (!outcome.acknowledged()) {
                     failure = outcome;
                     break;
@@ -217,9 +226,17 @@ final class BatchWriter {
         return null;
     }
 
-    private Outcome sendAlone(Script.Call call) {
+    private static void reportConflict(Event event, @Nullable Object reply) {
+        if (reply instanceof byte[]) {
+            // The scripts return only digits, so parsing fails only beyond 64 bits.
+            Fanout.versionConflict(
+                    event, Objects.requireNonNullElse(RedisSink.parse(Script.text(reply)), Long.MAX_VALUE));
+        }
+    }
+
+    private Outcome sendAlone(Event event, Script.Call call) {
         try {
-            client.onMaster(() -> call.run(jedis));
+            reportConflict(event, client.onMaster(() -> call.run(jedis)));
             return Outcome.applied();
         } catch (RuntimeException failure) {
             String message = String.valueOf(failure.getMessage());

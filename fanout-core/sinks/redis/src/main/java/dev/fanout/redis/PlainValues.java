@@ -72,7 +72,7 @@ final class PlainValues {
     /**
      * The further arguments are the gate version, the expiry of the hash and of the string (0 for none), and the value, if
      * there is one. GET fails for a key of another type, before anything is written. The stored version is written again
-     * only to remove a value, or to restore one that another program has changed.
+     * only to remove a value, or to restore one that another program has changed. Replies like {@link BatchWriter#SCRIPT}.
      */
     private static final String WRITE = COMMON + """
             local version, value = ARGV[2], ARGV[5]
@@ -83,7 +83,8 @@ final class PlainValues {
             local stored = redis.call('GET', key)
             if held and held:find('^[1-9]%d*$') and (#held > #version or (#held == #version and held > version)
                 or (held == version and value and (digest == '' or intact(stored)))) then
-              return 0
+              local conflict = held ~= version or digest ~= redis.sha1hex(value)
+              return conflict and held or 0
             end
             store(version, value, ARGV[4], ARGV[3])
             return 1
@@ -124,7 +125,7 @@ final class PlainValues {
         this.write = new Script(
                 2,
                 alwaysWrites
-                        ? WRITE.replace("return 0", "redis.call('HSET', state, 'version', held) return 0")
+                        ? WRITE.replace("return conflict", "redis.call('HSET', state, 'version', held) return conflict")
                         : WRITE);
     }
 

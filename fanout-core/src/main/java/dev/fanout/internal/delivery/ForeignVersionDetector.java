@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.delivery;
+
+import dev.fanout.ChildSpec.Kind;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.internal.delivery.BatchPlan.Due;
+import dev.fanout.internal.log.CursorStoreAccess;
+import dev.fanout.internal.log.RecordSourceKind;
+import dev.fanout.spi.Attachments;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.AuditRecords;
+import dev.fanout.spi.internal.IncompleteRebuilds;
+import dev.fanout.spi.internal.ProblemKind;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Reports an external store that holds versions from another database. It examines the version conflicts of each batch
+ * before the checkpoint, and makes no query for a batch without conflicts.
+ *
+ * <p>A stored version above the entity's current one is foreign. Once the entity has reached that version, a conflict is
+ * evidence only on an event's first delivery: a repeat finds its own or later writes, and a projection may compute other
+ * content each time. A delivery is certainly the first if the event is newer than all that this worker has delivered,
+ * and either the partition had no earlier owner or the event was appended after this worker started.
+ *
+ * @param <T> the transaction handle of the store
+ */
+public final class ForeignVersionDetector<T> implements BatchDelivery<T> {
+
+    private static final Duration UNTIL_RESOLVED = Duration.ofDays(36_500);
+    private static final Set<String> EXTERNAL_KINDS = Set.of(Kind.PLAIN.name(), Kind.SELF_GATED.name());
+
+    private record Conflict(Event event, long stored) {
+
+        boolean isSameVersion() {
+            return stored == event.gateVersion();
+        }
+    }
+
+    private final BatchDelivery<T> delivery;
+    private final ProjectionInvoker invoker;
+    private final Store<T> store;
+    private final Attachment attachment;
+    private final BooleanSupplier owned;
+    private final boolean readsLog;
+    private final boolean isFirstOwner;
+    private final long startedAt;
+    private final Queue<Conflict> received = new ConcurrentLinkedQueue<>();
+
+    // Both survive a failed query, because the batch's next delivery is no longer the first.
+    private final Set<Conflict> withHigherVersion = new LinkedHashSet<>();
+    private final List<Conflict> newToWorker = new ArrayList<>();
+
+    private Instant newestDelivered = Instant.MIN;
+
+    private ForeignVersionDetector(
+            BatchDelivery<T> delivery,
+            ProjectionInvoker invoker,
+            Store<T> store,
+            RecordSourceKind source,
+            Attachment attachment,
+            Lease lease,
+            BooleanSupplier owned) {
+        this.delivery = delivery;
+        this.invoker = invoker;
+        this.store = store;
+        this.attachment = attachment;
+        this.owned = owned;
+        this.readsLog = source != RecordSourceKind.HISTORY;
+        // A reattachment or an in-place rebuild raises the token. A new name or generation has new leases.
+        this.isFirstOwner = lease.token() == 1
+                && attachment.generation() == 0
+                && attachment.formerNames().isEmpty();
+        this.startedAt = store.platform().nanoTime();
+    }
+
+    /** Wraps one partition's delivery to an external store. */
+    public static <T> BatchDelivery<T> wrap(
+            BatchDelivery<T> delivery,
+            ProjectionInvoker invoker,
+            CursorStoreAccess<T> access,
+            Attachment attachment,
+            Lease lease,
+            BooleanSupplier owned) {
+        Store<T> store = access.store();
+        if (store == null) {
+            return delivery;
+        }
+        ForeignVersionDetector<T> detector =
+                new ForeignVersionDetector<>(delivery, invoker, store, access.source(), attachment, lease, owned);
+        invoker.onVersionConflict((event, stored) -> detector.received.add(new Conflict(event, stored)));
+        return detector;
+    }
+
+    /** Ends the report of a generation that was emptied or dropped. */
+    public static void resolve(Store<?> store, String child, int generation) {
+        store.distances().resolve(ProblemKind.FOREIGN_VERSION.id(), IncompleteRebuilds.subject(child, generation));
+    }
+
+    @Override
+    public List<CallResult> deliver(BatchPlan plan, List<Due> events, CheckpointBuilder checkpointBuilder)
+            throws Exception {
+        Instant newestBefore = newestDelivered;
+        for (Due due : events) {
+            if (due.event().occurredAt().isAfter(newestDelivered)) {
+                newestDelivered = due.event().occurredAt();
+            }
+        }
+        long failedBefore = invoker.failedCalls();
+        List<CallResult> results = delivery.deliver(plan, events, checkpointBuilder);
+        // A former owner conflicts with its successor's writes, and could report a store that was reset since.
+        if (!received.isEmpty() && owned.getAsBoolean()) {
+            // After a failed call, the delivery may have repeated its events one by one.
+            classify(
+                    BatchDelivery.eventsOf(events), invoker.failedCalls() == failedBefore ? newestBefore : Instant.MAX);
+        }
+        received.clear();
+        findUnissued().or(this::findUndelivered).ifPresent(this::report);
+        withHigherVersion.clear();
+        newToWorker.clear();
+        return results;
+    }
+
+    private void classify(List<Event> batch, Instant newestBefore) {
+        Map<UUID, Event> byId = new HashMap<>();
+        Map<EntityRef, Event> lastByEntity = new HashMap<>();
+        for (Event event : batch) {
+            byId.put(event.id(), event);
+            lastByEntity.put(event.entity(), event);
+        }
+        for (Conflict conflict : received) {
+            Event event = conflict.event();
+            Event original = byId.get(event.id());
+            if (original == null
+                    || original.version() != event.version()
+                    || !original.entity().equals(event.entity())) {
+                continue; // the application gave the sink an event with its own entity or version
+            }
+            // A sink that resends a batch conflicts with the batch's later events.
+            boolean higher = conflict.stored()
+                    > lastByEntity
+                            .getOrDefault(event.entity(), event)
+                            .in(event.incarnation())
+                            .gateVersion();
+            if (higher) {
+                withHigherVersion.add(conflict);
+            }
+            boolean isNew = readsLog
+                    && !event.replayed()
+                    && !event.erased()
+                    && original.occurredAt().isAfter(newestBefore);
+            if (isNew && (higher || conflict.isSameVersion())) {
+                newToWorker.add(conflict);
+            }
+        }
+    }
+
+    /** Finds a stored version above the entity's current one. */
+    private Optional<Conflict> findUnissued() {
+        if (withHigherVersion.isEmpty()) {
+            return Optional.empty();
+        }
+        List<EntityRef> entities = withHigherVersion.stream()
+                .map(conflict -> conflict.event().entity())
+                .distinct()
+                .toList();
+        AuditRecords.Scope scope = new AuditRecords.Scope(attachment.stream(), attachment.no(), List.of());
+        Map<EntityRef, Long> versions = new HashMap<>();
+        AuditRecords.of(store)
+                .ifPresent(records -> records.entities(scope, entities, false)
+                        .forEach(state -> versions.put(state.entity(), state.version())));
+        return withHigherVersion.stream()
+                .filter(conflict -> {
+                    Event event = conflict.event();
+                    Long current = versions.get(event.entity());
+                    return current != null && conflict.stored() > event.gateVersion() - event.version() + current;
+                })
+                .findFirst();
+    }
+
+    /** Finds a stored version that this database has issued too, but cannot have written. */
+    private Optional<Conflict> findUndelivered() {
+        if (!newToWorker.isEmpty() && !isFirstOwner) {
+            // Measured before the query, so that its latency can only make the start seem later.
+            long age = store.platform().nanoTime() - startedAt;
+            Instant now = store.retention().now();
+            Instant start = now.minusNanos(age);
+            // An event from the future shows that the clock was set back.
+            newToWorker.removeIf(conflict -> !conflict.event().occurredAt().isAfter(start)
+                    || conflict.event().occurredAt().isAfter(now));
+        }
+        if (newToWorker.isEmpty()) {
+            return Optional.empty();
+        }
+        return newToWorker.stream()
+                .filter(Conflict::isSameVersion)
+                .findFirst()
+                .or(() -> mayShareStore() ? Optional.empty() : Optional.of(newToWorker.get(0)));
+    }
+
+    /** Returns whether another child, even a detached one, could have written a later event to the same store. */
+    private boolean mayShareStore() {
+        return store.attachments().all().stream()
+                .map(Attachments.Stored::attachment)
+                .anyMatch(other -> other.no() != attachment.no() && EXTERNAL_KINDS.contains(other.kind()));
+    }
+
+    private void report(Conflict conflict) {
+        Event event = conflict.event();
+        if (store.leases().survey().incarnation().no() != event.incarnation() || !owned.getAsBoolean()) {
+            return; // a restore or a takeover has replaced this worker
+        }
+        String child = attachment.declared();
+        String subject = IncompleteRebuilds.subject(child, attachment.generation());
+        String cause = "the derived store ignores events, because it holds versions that this database did not issue: "
+                + event.entity() + " was delivered at gate version " + event.gateVersion()
+                + ", and the store already had "
+                + (conflict.isSameVersion() ? "that version with other content" : conflict.stored());
+        String remedy = "Check that no other database or child feeds this store, then run `fanout rebuild " + child
+                + "`. If the child was removed, run `fanout resolve foreign_version " + subject + "`.";
+        store.distances().report(ProblemKind.FOREIGN_VERSION.problem(subject, cause, remedy), UNTIL_RESOLVED);
+    }
+}
