@@ -140,7 +140,11 @@ public final class Doctor {
     }
 
     private List<Finding> run(Supplier<List<Problem>> problems) {
-        return Examination.run(dataSource, schema, new Limits(longTransaction, bloatBytes, timeout), problems);
+        return Examination.run(
+                dataSource,
+                schema,
+                new Limits(longTransaction, lagLimits.retentionUsed(), bloatBytes, timeout),
+                problems);
     }
 
     private List<Problem> observeProblems() {

@@ -18,8 +18,8 @@ import javax.sql.DataSource;
 public final class Examination {
 
     /** A standby has no notifications, and shows neither the primary's sessions and statistics nor current heartbeats. */
-    private static final Set<Check> NEED_PRIMARY = Set.of(
-            Check.NOTIFY, Check.LONG_TRANSACTION, Check.VACUUM, Check.CHILD_NOT_RUN, Check.RETENTION, Check.STATUS);
+    private static final Set<Check> NEED_PRIMARY =
+            Set.of(Check.NOTIFY, Check.LONG_TRANSACTION, Check.VACUUM, Check.CHILD_NOT_RUN, Check.STATUS);
 
     /** These have nothing to examine until the store is installed. */
     private static final Set<Check> NEED_STORE = Set.of(
@@ -42,7 +42,7 @@ public final class Examination {
         this.privileges = new PrivilegeCheck(database, server);
         this.schemaState = new SchemaStateChecks(database, server, schema);
         this.vacuum = new VacuumChecks(database, server, limits);
-        this.problems = new ProblemChecks(database, source);
+        this.problems = new ProblemChecks(database, source, new ChildChecks(database, limits));
         this.configuration = new ServerChecks(database, server);
     }
 

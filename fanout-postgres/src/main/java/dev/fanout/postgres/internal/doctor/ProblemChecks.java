@@ -18,17 +18,19 @@ final class ProblemChecks {
 
     private final Database database;
     private final Supplier<List<Problem>> source;
+    private final ChildChecks fallback;
     private List<Problem> problems = List.of();
     private @Nullable RuntimeException failure;
     private boolean read;
 
-    ProblemChecks(Database database, Supplier<List<Problem>> source) {
+    ProblemChecks(Database database, Supplier<List<Problem>> source, ChildChecks fallback) {
         this.database = database;
         this.source = source;
+        this.fallback = fallback;
     }
 
     /** Reports the problems that belong to a check. The first call reads them, which can take a lease length. */
-    void check(Check check, Report report) {
+    void check(Check check, Report report) throws SQLException {
         if (!read) {
             read = true;
             try {
@@ -37,10 +39,15 @@ final class ProblemChecks {
                 failure = e;
             }
         }
-        if (failure != null) {
-            throw failure;
+        if (failure == null) {
+            addAll(check, report);
+            return;
         }
-        addAll(check, report);
+        switch (check) {
+            case CHILD_NOT_RUN -> fallback.checkNodes(report);
+            case RETENTION -> fallback.checkRetention(report);
+            default -> throw failure;
+        }
     }
 
     /**

@@ -32,6 +32,8 @@ final class ServerChecks {
 
     private record Fault(String name, String remedy) {}
 
+    private record Child(String name, boolean unaudited) {}
+
     private record Identity(boolean hidesTimeline, boolean hidesCluster) {}
 
     ServerChecks(Database database, Server server) {
@@ -169,10 +171,19 @@ final class ServerChecks {
         } else {
             return;
         }
+        List<Child> children = database.query(
+                "doctor/unaudited-children", row -> new Child(row.getString("child"), row.getBoolean("unaudited")));
+        List<String> unaudited =
+                children.stream().filter(Child::unaudited).map(Child::name).toList();
+        // Until the first child is attached, the application's stores are unknown.
+        if (!children.isEmpty() && unaudited.isEmpty()) {
+            return;
+        }
         report.add(
                 Severity.WARNING,
                 problem + " External stores can then keep events that the database has lost.",
-                "Declare an audit for each external store, and run `" + report.command("restored")
+                "Declare an audit for " + (unaudited.isEmpty() ? "each external store" : Report.list(unaudited))
+                        + ", and run `" + report.command("restored")
                         + "` after every failover or restore."
                         + (server.managedStorage()
                                 ? ""

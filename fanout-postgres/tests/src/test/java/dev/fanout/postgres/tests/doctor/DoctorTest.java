@@ -9,9 +9,11 @@ import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.Audit;
 import dev.fanout.Fanout;
 import dev.fanout.InstanceSpec;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.postgres.AuditQuery;
 import dev.fanout.postgres.Doctor;
 import dev.fanout.postgres.Doctor.Check;
 import dev.fanout.postgres.Doctor.Finding;
@@ -220,7 +222,6 @@ class DoctorTest {
                             tuple(Check.LONG_TRANSACTION, Severity.UNKNOWN),
                             tuple(Check.VACUUM, Severity.UNKNOWN),
                             tuple(Check.CHILD_NOT_RUN, Severity.UNKNOWN),
-                            tuple(Check.RETENTION, Severity.UNKNOWN),
                             tuple(Check.STATUS, Severity.UNKNOWN));
             await().atMost(Engines.PATIENCE)
                     .until(() -> database.number("select count(*) from pg_stat_replication") == 1);
@@ -336,11 +337,35 @@ class DoctorTest {
                 .containsExactly(
                         tuple(Check.SEQUENCES, Severity.UNKNOWN),
                         tuple(Check.SCHEMA_VERSION, Severity.ERROR),
-                        tuple(Check.CHILD_NOT_RUN, Severity.UNKNOWN),
-                        tuple(Check.RETENTION, Severity.UNKNOWN),
                         tuple(Check.STATUS, Severity.UNKNOWN));
         database.execute(PostgresStore.upgradeScript("old", 7));
         assertThat(ofOld.examine()).isEmpty();
+    }
+
+    @Test
+    void nodes_and_retention_are_checked_before_an_upgrade() {
+        leaveOldUnreadEvents();
+        database.execute("update fanout.attachment set paused = false");
+        String script = PostgresStore.script("old");
+        database.execute(script.substring(0, script.indexOf("-- fanout: the change table of documents.")));
+        for (String table : List.of("stream", "attachment", "cursor", "log")) {
+            database.execute(
+                    "insert into old.@ overriding system value select r.* from fanout.@ t, jsonb_populate_record(null::old.@, to_jsonb(t)) r"
+                            .replace("@", table));
+        }
+        Doctor ofOld = Doctor.of(database.dataSource(), "old").timeout(Duration.ofSeconds(30));
+
+        only(findings(ofOld, Check.CHILD_NOT_RUN), Check.CHILD_NOT_RUN, Severity.ERROR, "child search");
+        database.execute("insert into old.node (name, lease_length, children, joined_at, knows_sets)"
+                + " values ('killed', '100 ms', '{search}', now() - interval '1 hour', true)");
+        only(findings(ofOld, Check.CHILD_NOT_RUN), Check.CHILD_NOT_RUN, Severity.ERROR, "child search");
+        database.execute("update old.node set lease_length = '1 day'");
+        assertThat(findings(ofOld, Check.CHILD_NOT_RUN)).isEmpty();
+
+        only(findings(ofOld, Check.RETENTION), Check.RETENTION, Severity.WARNING, "for 7 d");
+        assertThat(findings(ofOld.retentionUsed(0.9), Check.RETENTION)).isEmpty();
+        database.execute("delete from old.log where position = 0");
+        only(findings(ofOld, Check.RETENTION), Check.RETENTION, Severity.ERROR, "has lost");
     }
 
     @Test
@@ -428,8 +453,7 @@ class DoctorTest {
         assertThat(findings.join()).isEmpty();
     }
 
-    @Test
-    void a_cursor_close_to_the_retention_limit_is_found() {
+    private void leaveOldUnreadEvents() {
         try (Fanout<Connection> fanout = unstarted()) {
             fanout.children().pause(Engines.CHILD);
             fanout.start();
@@ -438,6 +462,11 @@ class DoctorTest {
             await().atMost(Engines.PATIENCE).until(() -> database.number("select count(*) from fanout.log") == 2);
         }
         database.execute("update fanout.log set committed_at = committed_at - interval '6 days'");
+    }
+
+    @Test
+    void a_cursor_close_to_the_retention_limit_is_found() {
+        leaveOldUnreadEvents();
         Finding finding =
                 only(findings(doctor, Check.RETENTION), Check.RETENTION, Severity.WARNING, "keeps events for 7d");
         assertThat(finding.remedy()).endsWith("\nfanout resume search");
@@ -544,6 +573,33 @@ class DoctorTest {
         assertThat(only(doctor, Check.FAILOVER, Severity.WARNING, "cannot detect a failover")
                         .remedy())
                 .contains("audit", "fanout restored");
+    }
+
+    @Test
+    void the_failover_warning_ends_when_each_external_store_has_an_audit() {
+        database.execute(
+                "create function public.aurora_version() returns text return '16'; create table copy (id text primary key, document jsonb)");
+        Audit audit = Audit.defaults()
+                .store(AuditQuery.table(database.dataSource(), "asset", "copy").store());
+        try (Fanout<Connection> fanout = Engines.on(database.pool(4))
+                .child(
+                        "search",
+                        child -> child.of(Engines.STREAM)
+                                .projection(new Diary())
+                                .latestOnly()
+                                .audit(audit))
+                .child("cache", child -> child.of(Engines.STREAM).projection(new Diary()))
+                .child("work", child -> child.of(Engines.STREAM).queue())
+                .build()) {
+            fanout.start();
+            await().atMost(Engines.PATIENCE)
+                    .until(() -> fanout.audits().find("search").isPresent());
+            assertThat(doctor(login("appender")).examine(List.of()))
+                    .anyMatch(found -> found.remedy().startsWith("Declare an audit for cache, and"));
+
+            fanout.children().detach("cache");
+            assertThat(doctor.examine(List.of())).isEmpty();
+        }
     }
 
     @Test
