@@ -65,10 +65,6 @@ final class HistoryPolicyPruner {
             searched = 0;
             schedule.restart();
         }
-        if (rules.prunes() && !lease.equals(adoptedUnder)) {
-            adoptReports();
-            adoptedUnder = lease;
-        }
         inPass = rules.prunes() && (policies.summarizeLogs() || scan(lease, now));
         if (!inPass) {
             waiting.clear();
@@ -110,12 +106,16 @@ final class HistoryPolicyPruner {
     }
 
     /** Takes over the reports of the lease's previous owner, which would otherwise outlast their holds. */
-    private void adoptReports() {
+    void adoptReports(Lease lease) {
+        if (lease.equals(adoptedUnder)) {
+            return;
+        }
         for (Status.Problem problem : store.distances().read().problems()) {
             if (ProblemKind.HISTORY_HELD.is(problem)) {
                 heldSince.put(problem.subject(), reportedIfHeldSince());
             }
         }
+        adoptedUnder = lease;
     }
 
     /** Returns whether a hold shows in the status. */

@@ -105,10 +105,13 @@ public final class HistoryRetentionWorker implements Worker {
         if (!leaseGuard.holds(lease)) {
             return NextStep.idleFor(settings.reconcileInterval());
         }
+        if (policyPruner != null) {
+            policyPruner.adoptReports(lease);
+        }
         long started = platform.nanoTime();
         Instant now = store.retention().now();
         if (clock.observe(now, started) != ClockJumpDetector.Verdict.STEADY) {
-            return NextStep.after(pause); // RetentionWorker reports a jump
+            return NextStep.after(nextPause()); // RetentionWorker reports a jump
         }
         boolean more;
         Duration rest;
@@ -122,9 +125,13 @@ public final class HistoryRetentionWorker implements Worker {
             return NextStep.after(pause); // RetentionWorker gives up the lease
         }
         Duration took = Duration.ofNanos(platform.nanoTime() - started);
-        // Only a pass ends a reported hold.
-        Duration wait = policyPruner != null && policyPruner.hasReported() ? pause.dividedBy(3) : pause;
+        Duration wait = nextPause();
         return NextStep.after(more ? took : rest.compareTo(wait) > 0 ? rest : wait);
+    }
+
+    /** Shortens the pause while a hold is reported, because only a pass ends the report. */
+    private Duration nextPause() {
+        return policyPruner != null && policyPruner.hasReported() ? pause.dividedBy(6) : pause;
     }
 
     private void prune(Lease lease, Instant before) {

@@ -24,6 +24,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks when problems end and what they log, with default settings. */
 class ProblemLifecycleTest {
@@ -125,14 +127,19 @@ class ProblemLifecycleTest {
         assertThat(operator.status().problems()).isEmpty();
     }
 
-    @Test
-    void a_node_ends_the_hold_on_the_history_that_its_predecessor_reported() {
-        Fanout<MemoryTransaction> node = start();
-        node.rebuilds().setHistoryPolicy("assets", HistoryPolicy.latest());
-        node.report(problem("history_held", Severity.WARNING, "cause"), HOUR);
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_node_ends_the_hold_on_the_history_that_its_predecessor_reported(boolean policyRemains) {
+        Fanout<MemoryTransaction> old = start();
+        if (policyRemains) {
+            old.rebuilds().setHistoryPolicy("assets", HistoryPolicy.latest());
+        }
+        old.report(problem("history_held", Severity.WARNING, "cause"), HOUR);
+        old.close();
 
-        // The first pass waits a minute, to check the clock.
-        time.pass(MINUTE.plus(LIMIT));
+        Fanout<MemoryTransaction> node = start();
+        assertThat(kinds(node)).contains("history_held");
+        time.pass(LIMIT);
 
         assertThat(kinds(node)).doesNotContain("history_held");
     }
