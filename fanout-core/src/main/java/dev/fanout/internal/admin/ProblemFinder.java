@@ -135,12 +135,13 @@ final class ProblemFinder {
             boolean stuck = status.allChildren().stream()
                     .anyMatch(child -> child.lag().state() == State.STUCK
                             && node.children().contains(child.child()));
-            problems.add(ProblemKind.DEAD_NODE.problem(
-                    stuck,
-                    node.name().substring(0, Math.min(node.name().length(), 500)),
-                    "node " + node.name() + " is dead, frozen or cut off from the database",
-                    "it has sent no heartbeat for over " + duration(node.leaseLength()),
-                    "Restart it. Other nodes take over the children that they declare."));
+            problems.add(
+                    ProblemKind.DEAD_NODE.problem(
+                            stuck,
+                            node.name().substring(0, Math.min(node.name().length(), 500)),
+                            "node " + node.name() + " is dead, frozen or cut off from the database",
+                            "it has sent no heartbeat for over " + duration(node.leaseLength()),
+                            "Restart it. Other nodes take over the children that they declare, and remove it after six lease lengths."));
         }
     }
 

@@ -33,7 +33,7 @@ public final class AuditProblems {
                 .ifPresent(why -> problems.add(ProblemKind.AUDIT_REPAIR_REFUSED.problem(
                         name,
                         why,
-                        "Check that the expected values are right. "
+                        "Correct the cause, and check that the expected values are right. "
                                 + (audit.repairable()
                                         ? "Then run `fanout audit repair " + name
                                                 + " --max N` with a sufficient cap, or correct the store in another way."

@@ -27,7 +27,7 @@ public enum ProblemKind {
     DEAD_NODE(
             Rule.VARIES,
             "A registered node sends no heartbeat.",
-            "Restart it. Other nodes take over the children that they declare."),
+            "Restart it. Other nodes take over the children that they declare, and remove it after six lease lengths."),
     RELAY_STUCK(
             Rule.ERROR,
             "A lane is late and not draining, or has no relay.",
@@ -202,7 +202,7 @@ public enum ProblemKind {
     AUDIT_REPAIR_REFUSED(
             Rule.ERROR,
             "A repair exceeded its cap, the source was empty, or an entry could not be written safely.",
-            "Check the expected values. Then repair with a higher `--max`, or correct the store yourself."),
+            "Correct the cause, and check the expected values. Then repair with a sufficient `--max`, or correct the store yourself."),
     AUDIT_INCOMPLETE(
             Rule.WARNING,
             "The last pass skipped over a tenth of the entries.",
@@ -233,7 +233,7 @@ public enum ProblemKind {
             "A document is too large or too slow, has a duplicate id, or makes the query fail. It keeps its"
                     + " previous content, and the others continue.",
             "Correct the rows or the query. fanout retries on its next change, and every 5 seconds to 20"
-                    + " minutes."),
+                    + " minutes. `fanout documents refresh NAME ID...` retries at once."),
     DOCUMENT_DELETIONS(
             Rule.ERROR,
             "A refresh holds back many deletions.",

@@ -8,6 +8,7 @@ import dev.fanout.Inspector.DocumentWatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Prints the state of documents as text or JSON. */
 final class DocumentReport {
@@ -37,6 +38,13 @@ final class DocumentReport {
         lines.addAll(refreshLines(refreshes));
         lines.add("");
         lines.addAll(failureLines(failures));
+        if (!failures.isEmpty()) {
+            String[] arguments = Stream.concat(
+                            Stream.of(status.name()), failures.stream().map(DocumentFailure::id))
+                    .toArray(String[]::new);
+            lines.add("Correct the rows or the query. To retry at once, run: "
+                    + session.command("documents refresh", arguments));
+        }
         if (truncated) {
             lines.add("There are more. Raise --limit.");
         }

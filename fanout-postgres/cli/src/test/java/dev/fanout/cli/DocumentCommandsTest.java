@@ -115,6 +115,7 @@ class DocumentCommandsTest {
         eventually(() -> documents.state().failing() == 2);
         assertThat(run("documents show item").exits(0).out())
                 .contains("a\\u001b[2J", "division by zero")
+                .containsPattern("run: fanout documents refresh item .*zero")
                 .doesNotContain("\033");
         JsonNode limited = run("documents show item --limit 1 --json").exits(0).json();
         assertThat(limited.path("failures").size()).isEqualTo(1);

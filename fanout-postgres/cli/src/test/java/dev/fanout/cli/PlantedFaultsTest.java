@@ -55,6 +55,8 @@ import tools.jackson.databind.JsonNode;
 @Tag("long")
 class PlantedFaultsTest {
 
+    private static final Duration REMEDY_LIMIT = Duration.ofSeconds(30);
+
     @TempDir
     Path directory;
 
@@ -147,7 +149,8 @@ class PlantedFaultsTest {
                         .out())
                 .contains("Caused by: java.lang.IllegalArgumentException", "PlantedFaultsTest$Search.apply");
         Run.of(environment, "erase", "asset", "poison", "--yes").exits(0);
-        eventually(() -> !Run.of(environment, "status", "--json").out().contains("mapping rejects"));
+        await().atMost(REMEDY_LIMIT)
+                .until(() -> !Run.of(environment, "status", "--json").out().contains("mapping rejects"));
     }
 
     @Test
@@ -279,11 +282,11 @@ class PlantedFaultsTest {
 
         runRemedy("queue_filter_failing");
         search.fixed = true;
-        eventually(() -> {
+        await().atMost(REMEDY_LIMIT).until(() -> {
             queue.requeue("billing");
-            return database.number("select count(*) from fanout.queue_item") == 1;
+            return database.number("select count(*) from fanout.queue_item") == 1
+                    && problems().isEmpty();
         });
-        assertClears();
     }
 
     @Test
@@ -387,8 +390,7 @@ class PlantedFaultsTest {
     }
 
     private void assertClears() {
-        await().atMost(Duration.ofSeconds(30))
-                .untilAsserted(() -> assertThat(problems()).isEmpty());
+        await().atMost(REMEDY_LIMIT).untilAsserted(() -> assertThat(problems()).isEmpty());
     }
 
     private List<Status.Problem> problems() {

@@ -3,11 +3,13 @@ package dev.fanout.documents;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Applied;
 import dev.fanout.postgres.Doctor;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -96,6 +98,29 @@ class ProblemsTest {
             Node.eventually(() -> assertThat(node.problemKinds()).isEmpty());
             node.applied();
             assertThat(Node.stored(database)).containsEntry("1", "\"xxxx\"").doesNotContainKey("3");
+        }
+    }
+
+    @Test
+    void the_remedy_of_a_failed_document_does_not_wait_for_the_backoff() {
+        database.execute("create table item (id int primary key); create table divisor as select 1 as n");
+        Documents items = Documents.of("item")
+                .sweepBudget(0)
+                .query("select id, to_jsonb(id / n) as document from item, divisor")
+                .unwatched("divisor")
+                .installTriggers();
+        try (Node node = new Node(database.pool(6), items).settled()) {
+            database.execute("update divisor set n = 0; insert into item values (2)");
+            Node.eventually(() -> assertThat(node.problemKinds()).containsExactly("document_failed"));
+            String remedy = database.text("select remedy from fanout.document_problems");
+            database.execute(
+                    "update fanout.document_failure set attempts = 9, retry_at = now() + interval '20 minutes'; update divisor set n = 1");
+
+            database.execute(remedy.substring(remedy.indexOf("select ")));
+
+            await().atMost(Duration.ofSeconds(30))
+                    .until(() -> node.problemKinds().isEmpty());
+            assertThat(Node.stored(database)).containsEntry("2", "2");
         }
     }
 

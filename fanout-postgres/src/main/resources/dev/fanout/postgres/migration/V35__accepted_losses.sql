@@ -12,7 +12,8 @@ select s.definition, 'document_trigger' as kind, 'ERROR' as severity,
        'Documents ' || s.definition || ' can miss changes: '
            || string_agg(format('the triggers of %I.%I are %s', s.schema_name, s.table_name, f.fault), '; ' order by s.table_name)
            || '.' as cause,
-       'Run the SQL from `fanout documents trigger-sql` or Documents.triggerSql as an appender that owns the tables, or restart with'
+       'Run the SQL from `fanout documents trigger-sql ' || s.definition || ' --view VIEW`'
+           ' or Documents.triggerSql as an appender that owns the tables, or restart with'
            ' installTriggers(). Enable disabled triggers with ALTER TABLE. A refresh then starts by itself.' as remedy
   from ${schema}.document_source s
  cross join lateral ${schema}.document_trigger_fault(s.schema_name, s.table_name, s.function_name, s.marker, s.triggers) f (fault)
@@ -25,7 +26,9 @@ select f.definition, 'document_failed', 'ERROR',
        format(case count(*) when 1 then '%s document of %s cannot be loaded or appended, and keeps its previous content.'
                             else '%s documents of %s cannot be loaded or appended, and keep their previous content.' end,
               count(*), f.definition),
-       'Read the causes in the view ${schema}.document_failures, and correct the rows or the query. The documents are retried.'
+       format('Read the causes in the view ${schema}.document_failures, and correct the rows or the query. To retry at once, run:'
+              ' select ${schema}.refresh_documents(%1$L, array(select id from ${schema}.document_failures where definition = %1$L))',
+              f.definition)
   from ${schema}.document_failure f
  group by f.definition
 union all

@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ProjectionRepairTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration REMEDY_LIMIT = Duration.ofSeconds(30);
     private static final String EVENT = "with e (id, p, v) as (values (?::int, ?::jsonb, ?::bigint)) ";
     private static final String UPSERT =
             "insert into search as s select id, p ->> 'name', to_tsvector('simple', p ->> 'name'), v from e"
@@ -85,6 +86,7 @@ class ProjectionRepairTest {
         assertThat(rows()).as("%s", result).isEqualTo(right);
         assertThat(result.repaired()).isEqualTo(5);
         assertThat(result.findings()).isZero();
+        assertThat(fanout.status().problems()).isEmpty();
     }
 
     @Test
@@ -151,7 +153,7 @@ class ProjectionRepairTest {
         assertThat(database.column("select brand_name from search")).containsExactly("acme");
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(fanout.status().problems().toString())
-                        .contains("[brandName]", "[brand_name]", "store(event -> ..)"));
+                        .contains("[brandName]", "[brand_name]", "store(event -> ..)", "Correct the cause"));
 
         fanout.close();
         start(
@@ -159,7 +161,7 @@ class ProjectionRepairTest {
                 insert,
                 table("brand_name").store(event -> event.payload().json().replace("brandName", "brand_name")));
         assertThat(repair().findings()).isZero();
-        await().atMost(PATIENCE).until(() -> summary().repairRefusal().isEmpty());
+        await().atMost(REMEDY_LIMIT).until(() -> summary().repairRefusal().isEmpty());
     }
 
     /** A trigger records every committed write that lowers a row's version or leaves it with wrong values. */
@@ -297,7 +299,7 @@ class ProjectionRepairTest {
 
     private Audits.Summary repair() {
         long pass = fanout.audits().repair("search", 100);
-        await().atMost(PATIENCE).until(() -> isComplete(pass));
+        await().atMost(REMEDY_LIMIT).until(() -> isComplete(pass));
         return summary();
     }
 
