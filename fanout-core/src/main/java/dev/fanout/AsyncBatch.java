@@ -3,7 +3,7 @@ package dev.fanout;
 
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Sends one batch of an {@link AsyncSink}. The client's threads only add to {@link #answers}; the calling thread does
  * everything else.
  *
- * <p>The engine accepts only the outcomes of a prefix, and repeats every event behind it. To keep those repeats few,
+ * <p>The engine accepts only the outcomes of a prefix, and later acknowledgements survive only in memory. To keep them few,
  * nothing is sent behind a failure, or behind an unacknowledged event that has failed before. When time runs short, the
  * batch first completes the prefix up to the last event sent, and then only waits.
  */
@@ -77,8 +77,8 @@ final class AsyncBatch {
         }
     }
 
-    /** Returns the outcomes up to and including the first that is no acknowledgement. */
-    List<Outcome> run() {
+    /** Returns the outcomes by index. Behind the first that is no acknowledgement, an unanswered event has null. */
+    List<@Nullable Outcome> run() {
         try {
             // Waits for the sends behind a failure too: otherwise they could arrive after the events that follow them.
             while (maySend() || !inFlight.isEmpty()) {
@@ -93,11 +93,11 @@ final class AsyncBatch {
                 }
                 settleAnswers();
             }
-            return prefix(Outcome.retry(Duration.ZERO));
+            return outcomes(Outcome.retry(Duration.ZERO));
         } catch (InterruptedException interrupted) {
-            List<Outcome> prefix = abandon(interrupted);
+            List<@Nullable Outcome> known = abandon(interrupted);
             Thread.currentThread().interrupt();
-            return prefix;
+            return known;
         }
     }
 
@@ -191,7 +191,7 @@ final class AsyncBatch {
     }
 
     /** Cancels the unanswered sends. A timeout does not count against an event that was never sent. */
-    private List<Outcome> abandon(Exception cause) {
+    private List<@Nullable Outcome> abandon(Exception cause) {
         settleAnswers();
         for (CompletionStage<?> stage : inFlight.values()) {
             try {
@@ -203,17 +203,16 @@ final class AsyncBatch {
             }
         }
         boolean wasSent = inFlight.containsKey(acknowledgedPrefix);
-        return prefix(
+        return outcomes(
                 wasSent || cause instanceof InterruptedException
                         ? Outcome.failed(cause)
                         : Outcome.retry(Duration.ZERO));
     }
 
-    private List<Outcome> prefix(Outcome ifUnanswered) {
-        List<Outcome> prefix = new ArrayList<>(outcomes.length);
-        for (int i = 0; i <= acknowledgedPrefix && i < outcomes.length; i++) {
-            prefix.add(Objects.requireNonNullElse(outcomes[i], ifUnanswered));
+    private List<@Nullable Outcome> outcomes(Outcome ifUnanswered) {
+        if (acknowledgedPrefix < outcomes.length && outcomes[acknowledgedPrefix] == null) {
+            outcomes[acknowledgedPrefix] = ifUnanswered;
         }
-        return prefix;
+        return Arrays.<@Nullable Outcome>asList(outcomes);
     }
 }

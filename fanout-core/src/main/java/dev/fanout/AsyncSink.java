@@ -23,8 +23,8 @@ import java.util.function.Function;
  * <p>The sink sends different entities concurrently, and an entity's next event only after the previous one is
  * acknowledged. It therefore keeps each entity's order even if the client does not.
  *
- * <p>Delivery is at least once. After a failure, the engine delivers the rest of the batch again, including events that
- * the broker has acknowledged. A send that timed out can still arrive later. Send {@link Event#id()} or {@link
+ * <p>Delivery is at least once. One event's failure repeats no acknowledged event, but a crash or a partition's move
+ * can. A send that timed out can still arrive later. Send {@link Event#id()} or {@link
  * Event#gateVersion()} along, so that the broker or its consumers can drop repeats.
  *
  * <p>Thread-safe. Extend this class if sending throws checked exceptions, or to change the limits.
@@ -51,7 +51,7 @@ public abstract class AsyncSink implements Projection {
      *     fails with a {@link TimeoutException}. Keep it below {@link Settings#handlerTimeout()}, which alone limits the
      *     time spent inside {@link #send}
      * @param window how many events of a batch may be sent, counted from the first unacknowledged one. This limits the
-     *     concurrent sends of a partition, and the repeats after a failure
+     *     concurrent sends of a partition, and the repeats after a lost connection
      * @throws IllegalArgumentException if a limit is not positive
      */
     protected AsyncSink(Duration timeout, int window) {
@@ -96,7 +96,8 @@ public abstract class AsyncSink implements Projection {
 
     @Override
     public List<Outcome> apply(List<Event> batch) {
-        List<Outcome> outcomes = new AsyncBatch(this, batch, timeout, window).run();
+        List<Outcome> outcomes =
+                Fanout.sendUnacknowledged(this, batch, unsent -> new AsyncBatch(this, unsent, timeout, window).run());
         for (int i = 0; i < outcomes.size(); i++) {
             remember(batch.get(i), outcomes.get(i));
         }

@@ -24,6 +24,7 @@ import dev.fanout.spi.Appends.Work;
 import dev.fanout.spi.Causes;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.AcceptedLosses;
+import dev.fanout.spi.internal.Acknowledgements;
 import dev.fanout.spi.internal.DeliveryScope;
 import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
@@ -32,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -660,5 +662,11 @@ public final class Fanout<T> implements AutoCloseable {
     public boolean close(Duration timeout) {
         Objects.requireNonNull(timeout, "timeout");
         return engine.close(timeout);
+    }
+
+    /** Connects {@link AsyncSink} to the acknowledgements that the engine keeps for the calling partition. */
+    static List<Outcome> sendUnacknowledged(
+            Object sink, List<Event> batch, Function<List<Event>, List<@Nullable Outcome>> sender) {
+        return Acknowledgements.sendUnacknowledged(sink, batch, sender::apply);
     }
 }

@@ -13,6 +13,7 @@ import dev.fanout.internal.delivery.RetryTracker;
 import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.internal.Acknowledgements;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -189,8 +190,7 @@ final class DeliveryAttempt<T> {
         deliveryNanos += platform.nanoTime() - begun;
         // MUST record successes first: a call concurrent with a failure does not prove that the target was up
         // afterwards.
-        groups.forEach(group ->
-                group.events().stream().filter(plan::isSettled).forEach(one -> recordSuccess(one, failureSequence)));
+        groups.forEach(group -> recordSuccesses(group, failureSequence));
         for (CallResult group : groups) {
             recordFailure(group);
         }
@@ -224,15 +224,23 @@ final class DeliveryAttempt<T> {
     }
 
     /**
-     * Records an acknowledged event. A skip does not prove that the target is up, since a projection may skip without
-     * contacting it.
+     * Records the acknowledged events. A skip or an earlier acknowledgement does not prove that the target is up, since a
+     * projection may return it without contacting the target.
      */
-    private void recordSuccess(Due one, long failureSequence) {
-        succeeded = true;
-        if (plan.disposition(one.index()) == Disposition.SKIPPED) {
-            retryTracker.drop(one.entityNo());
-        } else {
-            retryTracker.succeeded(one.entityNo(), failureSequence);
+    private void recordSuccesses(CallResult group, long failureSequence) {
+        List<Outcome> outcomes = group.deliveryResult().outcomes();
+        for (int i = 0; i < group.events().size(); i++) {
+            Due one = group.events().get(i);
+            if (!plan.isSettled(one)) {
+                continue;
+            }
+            succeeded = true;
+            if (plan.disposition(one.index()) == Disposition.SKIPPED
+                    || (i < outcomes.size() && Acknowledgements.isEarlier(outcomes.get(i)))) {
+                retryTracker.drop(one.entityNo());
+            } else {
+                retryTracker.succeeded(one.entityNo(), failureSequence);
+            }
         }
     }
 }

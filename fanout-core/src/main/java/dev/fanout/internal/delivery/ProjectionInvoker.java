@@ -6,6 +6,7 @@ import dev.fanout.Outcome;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.runtime.HangListener;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.internal.Acknowledgements;
 import dev.fanout.spi.internal.DeliveryScope;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,6 +30,7 @@ public final class ProjectionInvoker {
     private final @Nullable String childWithGaps;
     private final AtomicLong eventsPassed = new AtomicLong();
     private final AtomicLong failedCalls = new AtomicLong();
+    private final Acknowledgements acknowledgements = new Acknowledgements();
     private volatile boolean excludesUnread;
     private volatile ObjLongConsumer<Event> conflicts = (event, stored) -> {};
 
@@ -118,7 +120,11 @@ public final class ProjectionInvoker {
             throws Exception {
         ReadTrackingList tracked = new ReadTrackingList(events);
         List<Outcome> outcomes = DeliveryScope.call(
-                replayed, tracked::furthestRead, childWithGaps, conflicts, () -> projection.apply(tracked));
+                replayed,
+                tracked::furthestRead,
+                childWithGaps,
+                conflicts,
+                () -> acknowledgements.call(() -> projection.apply(tracked)));
         if (excludesUnread && outcomes != null) {
             eventsPassed.addAndGet(Math.min(0, Math.max(outcomes.size(), tracked.readUpTo()) - events.size()));
         }

@@ -10,6 +10,7 @@ import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Status;
+import dev.fanout.spi.internal.Acknowledgements;
 import java.net.URI;
 import java.time.Duration;
 import java.util.HashMap;
@@ -123,7 +124,7 @@ public final class KafkaSink implements Projection, AutoCloseable {
     @Override
     public List<Outcome> apply(List<Event> batch) throws InterruptedException {
         try {
-            return producer().publish(batch);
+            return Acknowledgements.sendUnacknowledged(this, batch, producer()::publish);
         } catch (OutageException outage) {
             return List.of(Outcome.failed(outage));
         }

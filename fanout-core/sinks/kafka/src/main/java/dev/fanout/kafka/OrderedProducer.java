@@ -86,30 +86,33 @@ final class OrderedProducer {
         return timeout.dividedBy(2);
     }
 
-    /** Returns the outcomes of a prefix of the batch, within the timeout. */
+    /** Returns the outcomes of the events that were sent within the timeout, also behind a failure. */
     List<Outcome> publish(List<Event> batch) throws InterruptedException {
         long deadline = nanoTime.getAsLong() + timeout.toNanos();
         try {
             List<Outcome> outcomes = new ArrayList<>(batch.size());
             Set<String> topics = new HashSet<>();
+            boolean failed = false;
+            Outcome ofEvent = Outcome.applied();
             for (Send send : sendAll(batch, deadline)) {
-                Outcome outcome = await(send, deadline);
-                if (send.endsEvent() || !outcome.acknowledged()) {
-                    outcomes.add(outcome);
+                Outcome outcome = failed ? send.outcome().getNow(Outcome.retry(Duration.ZERO)) : await(send, deadline);
+                if (!failed && outcome instanceof Outcome.Failed) {
+                    // The topic may have been deleted or closed to this producer, so probe it again.
+                    largestAccepted.remove(send.topic());
                 }
-                if (!outcome.acknowledged()) {
-                    if (outcome instanceof Outcome.Failed) {
-                        // The topic may have been deleted or closed to this producer, so probe it again.
-                        largestAccepted.remove(send.topic());
-                    }
-                    return outcomes;
+                failed |= !outcome.acknowledged();
+                ofEvent = ofEvent.acknowledged() ? outcome : ofEvent;
+                if (send.endsEvent()) {
+                    outcomes.add(ofEvent);
+                    ofEvent = Outcome.applied();
                 }
                 topics.add(send.topic());
             }
-            topics.forEach(this::observePartitions);
-            if (outcomes.size() < batch.size()) {
-                // The time ran out. Without an outcome, the engine would count a failure against the next event.
-                outcomes.add(Outcome.retry(Duration.ZERO));
+            if (!ofEvent.acknowledged()) {
+                outcomes.add(ofEvent); // The event's remaining records were not sent.
+            }
+            if (!failed) {
+                topics.forEach(this::observePartitions);
             }
             return outcomes;
         } catch (InterruptedException interrupted) {

@@ -10,6 +10,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
+import dev.fanout.spi.internal.Acknowledgements;
 import dev.fanout.testkit.Events;
 import java.time.Duration;
 import java.util.Arrays;
@@ -183,6 +184,34 @@ class KafkaSinkTest {
             assertThat(call.get()).hasSize(2).startsWith(Outcome.applied());
             assertThat(outage(call.get().get(1))).contains("too few replicas");
         }
+    }
+
+    @Test
+    void a_record_that_was_acknowledged_behind_a_failure_is_not_sent_again() throws Exception {
+        Event other = Events.of(EntityRef.of("order", "2"), 1, "order.changed", "");
+        Event failing = Events.of(EntityRef.of("order", "3"), 1, "order.changed", "");
+        Event large = Events.of(EntityRef.of("order", "4"), 1, "order.changed", "x".repeat(100));
+        List<Callback> sends = new CopyOnWriteArrayList<>();
+        Acknowledgements partition = new Acknowledgements();
+        try (KafkaSink sink = KafkaSink.builder(SETTINGS, "orders")
+                .build(settings ->
+                        new MockProducer<>(true, null, new ByteArraySerializer(), new ByteArraySerializer()) {
+                            @Override
+                            public synchronized Future<RecordMetadata> send(
+                                    ProducerRecord<byte[], byte[]> record, Callback callback) {
+                                sends.add(callback);
+                                if (sends.size() == 3) {
+                                    sends.get(1).onCompletion(null, new NotEnoughReplicasException("too few replicas"));
+                                }
+                                return super.send(record, sends.size() == 2 ? null : callback);
+                            }
+                        })) {
+            assertThat(partition.call(() -> sink.apply(List.of(large, failing, other))))
+                    .hasSize(2);
+            assertThat(partition.call(() -> sink.apply(List.of(failing, other))))
+                    .containsExactly(Outcome.applied(), Outcome.applied());
+        }
+        assertThat(sends).hasSize(4);
     }
 
     @Test

@@ -14,6 +14,7 @@ import dev.fanout.opensearch.ConflictResolver.Decision;
 import dev.fanout.opensearch.DocumentEncoder.InvalidDocumentException;
 import dev.fanout.opensearch.RestApi.Call;
 import dev.fanout.opensearch.RestApi.Reply;
+import dev.fanout.spi.internal.Acknowledgements;
 import jakarta.json.JsonArray;
 import jakarta.json.JsonValue;
 import java.nio.ByteBuffer;
@@ -31,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A batch is cut into chunks of limited size, and a chunk is sent in rounds: round n holds the nth event of each
  * entity. OpenSearch continues a bulk request after a failed item, so two events of an entity in one request would let
- * the second overtake a refused first. Events of other entities may be written beyond the reported prefix; their
- * redelivery is a version conflict.
+ * the second overtake a refused first. Events of other entities may be written beyond the reported prefix; {@link
+ * Acknowledgements} answers their redelivery.
  *
  * <p>After a version conflict or an ingest pipeline, the response does not show what the index holds. The writer then
  * reads those documents, and sends a conditional write in the next round where the {@link ConflictResolver} asks for it.
@@ -67,7 +68,7 @@ final class BulkWriter {
 
     /**
      * Drops after a failure and doubles with each successful chunk. Otherwise each of many refused documents would
-     * resend the rest of its batch. Partitions share this hint, and a lost update is harmless.
+     * encode the rest of its batch again. Partitions share this hint, and a lost update is harmless.
      */
     private volatile int chunkEvents = MAX_CHUNK_EVENTS;
 
@@ -121,7 +122,7 @@ final class BulkWriter {
 
     /** Returns the outcomes of a prefix. Starts no further request once the request timeout has elapsed. */
     List<Outcome> write(List<Event> batch) throws InterruptedException {
-        return write(batch, false);
+        return Acknowledgements.sendUnacknowledged(this, batch, unsent -> write(unsent, false));
     }
 
     /** Writes an event even if the index holds its version already. */
@@ -156,11 +157,6 @@ final class BulkWriter {
             }
             chunkEvents = Math.min(MAX_CHUNK_EVENTS, 2 * limit);
         }
-        if (results.size() < batch.size()
-                && (results.isEmpty() || results.get(results.size() - 1).acknowledged())) {
-            // Time ran out. The engine would count a missing outcome as a failure of the next event.
-            results.add(Outcome.retry(Duration.ZERO));
-        }
         return results;
     }
 
@@ -178,20 +174,18 @@ final class BulkWriter {
         return write;
     }
 
-    /** Appends outcomes up to the first failure, and returns whether the whole chunk was acknowledged. */
+    /** Appends the outcomes, and returns whether the whole chunk was acknowledged. */
     private boolean collect(List<Write> chunk, List<Outcome> results) {
+        boolean acknowledged = true;
         for (Write write : chunk) {
-            if (write.outcome == null) {
-                chunkEvents = CHUNK_EVENTS_AFTER_FAILURE;
-                return false;
-            }
-            results.add(write.outcome);
-            if (write.hasFailed()) {
-                chunkEvents = CHUNK_EVENTS_AFTER_FAILURE;
-                return false;
-            }
+            Outcome outcome = write.outcome == null ? Outcome.retry(Duration.ZERO) : write.outcome;
+            results.add(outcome);
+            acknowledged &= outcome.acknowledged();
         }
-        return true;
+        if (!acknowledged) {
+            chunkEvents = CHUNK_EVENTS_AFTER_FAILURE;
+        }
+        return acknowledged;
     }
 
     private void sendInRounds(List<Write> chunk, long deadline) throws InterruptedException {

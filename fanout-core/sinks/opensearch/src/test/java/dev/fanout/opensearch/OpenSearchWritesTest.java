@@ -10,6 +10,7 @@ import dev.fanout.Event;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
+import dev.fanout.spi.internal.Acknowledgements;
 import dev.fanout.testkit.Events;
 import jakarta.json.JsonObject;
 import java.util.ArrayList;
@@ -112,6 +113,18 @@ class OpenSearchWritesTest {
 
         assertThat(states).isEqualTo(List.of(Map.of(PUMP, "a\nb"), Map.of(PUMP, "c"), Map.of(PUMP, ""), Map.of()));
         assertThat(mixed.held(List.of(PUMP))).containsOnly(entry(PUMP, 4L));
+    }
+
+    @Test
+    void a_document_that_was_written_behind_a_refused_one_is_not_sent_again() throws Exception {
+        Acknowledgements partition = new Acknowledgements();
+        Event refused = Events.of(PUMP, 1, "asset.sized", Map.of("size", "text"));
+        Event written = named(VALVE, 1, "one");
+
+        assertThat(partition.call(() -> sink.apply(List.of(refused, written)))).hasSize(1);
+
+        assertThat(partition.call(() -> sink.apply(written))).matches(Acknowledgements::isEarlier);
+        assertThat(server.search(name)).containsOnly(entry(VALVE, "one"));
     }
 
     @Test
