@@ -3,13 +3,11 @@ package dev.fanout.rabbitmq;
 
 import com.rabbitmq.client.Address;
 import com.rabbitmq.client.Connection;
-import dev.fanout.Outcome;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketException;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -68,19 +66,22 @@ final class BrokerConnection {
         return reason;
     }
 
-    void publish(Message message, CompletableFuture<Outcome> result) throws IOException, InterruptedException {
+    /** Returns false if another message has closed the channel or this connection, and the call must be repeated. */
+    boolean publish(Send send, SendWindow window, ConfirmedChannel.Backlog backlog)
+            throws IOException, InterruptedException {
+        Message message = send.message();
         Connection current = Objects.requireNonNull(connection);
         int frameMax = current.getFrameMax();
         if (frameMax > 0 && message.headerBytes() > frameMax) {
-            result.complete(failures.headersTooLarge(message, frameMax));
-            return;
+            send.result().complete(failures.headersTooLarge(message, frameMax));
+            return true;
         }
         ConfirmedChannel open = channel;
         if (open == null || !open.isOpen()) {
-            open = ConfirmedChannel.open(current, failures);
+            open = ConfirmedChannel.open(current, failures, window, backlog);
             channel = open;
         }
-        open.publish(message, result);
+        return open.publish(send);
     }
 
     /** Closes with the protocol's handshake, so that the broker logs no warning. */

@@ -11,48 +11,61 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.function.Consumer;
 
 /**
  * Matches a channel's confirms, returns and closure with its messages. One thread publishes; the client's thread calls
  * the listeners.
  *
- * <p>The broker does not announce its {@code max_message_size}. It closes the channel for a larger message, and never
- * confirms the others in flight. A message that is larger than any this channel has carried is therefore sent alone, so
- * that a closure concerns only that message.
+ * <p>The broker refuses some messages by closing the channel or the connection. It does not say which message, and never
+ * confirms the others in flight. Each of them is then sent again alone, so that the next closure concerns only one.
+ * Likely causes are sent alone at once: an untried routing key, a header that the broker decodes, and a body that is larger
+ * than any this channel has carried, because the broker does not announce its {@code max_message_size}.
  */
 final class ConfirmedChannel {
 
+    /** The sink's queue of unsent messages, which outlives a channel. */
+    interface Backlog {
+
+        void add(Send send);
+
+        void failUnsent(Outcome outage);
+    }
+
     private static final class Sent {
+        final Send send;
         final Message message;
-        final CompletableFuture<Outcome> result;
         final boolean alone;
         boolean returned;
 
-        Sent(Message message, CompletableFuture<Outcome> result, boolean alone) {
-            this.message = message;
-            this.result = result;
+        Sent(Send send, boolean alone) {
+            this.send = send;
+            this.message = send.message();
             this.alone = alone;
         }
     }
 
     private final Channel channel;
     private final Failures failures;
+    private final SendWindow window;
+    private final Backlog backlog;
 
     /** By sequence number. Guarded by this. */
     private final NavigableMap<Long, Sent> unconfirmed = new TreeMap<>();
 
     private int largestBody;
 
-    private ConfirmedChannel(Channel channel, Failures failures) {
+    private ConfirmedChannel(Channel channel, Failures failures, SendWindow window, Backlog backlog) {
         this.channel = channel;
         this.failures = failures;
+        this.window = window;
+        this.backlog = backlog;
     }
 
-    static ConfirmedChannel open(Connection connection, Failures failures) throws IOException {
+    static ConfirmedChannel open(Connection connection, Failures failures, SendWindow window, Backlog backlog)
+            throws IOException {
         Channel channel = connection.openChannel().orElseThrow(() -> new IOException("no channel is available"));
-        ConfirmedChannel confirmed = new ConfirmedChannel(channel, failures);
+        ConfirmedChannel confirmed = new ConfirmedChannel(channel, failures, window, backlog);
         channel.addReturnListener(confirmed::returned);
         channel.addConfirmListener(confirmed::acked, confirmed::nacked);
         channel.addShutdownListener(confirmed::closed);
@@ -64,30 +77,53 @@ final class ConfirmedChannel {
         return channel.isOpen();
     }
 
-    void publish(Message message, CompletableFuture<Outcome> result) throws IOException, InterruptedException {
-        boolean alone = message.body().length > largestBody;
-        if (alone) {
-            awaitConfirms();
-        }
-        if (result.isDone()) {
-            return;
+    /** Returns false if another message has closed the channel, and this one needs a new channel. */
+    boolean publish(Send send) throws IOException, InterruptedException {
+        Message message = send.message();
+        boolean alone = send.suspect()
+                || message.body().length > largestBody
+                || message.decodedHeader() != null
+                || window.isUntried(message.routingKey());
+        awaitRoom(alone);
+        if (send.result().isDone()) {
+            return true;
         }
         long sequenceNumber = channel.getNextPublishSeqNo();
         synchronized (this) {
-            unconfirmed.put(sequenceNumber, new Sent(message, result, alone));
+            // The client sets the reason before it calls closed(), which therefore sees every registered message.
+            ShutdownSignalException signal = channel.getCloseReason();
+            if (signal != null) {
+                if (Closure.of(signal).kind() == Closure.Kind.OUTAGE) {
+                    throw signal;
+                }
+                return false;
+            }
+            unconfirmed.put(sequenceNumber, new Sent(send, alone));
         }
-        channel.basicPublish(
-                failures.exchange(), message.routingKey(), message.mandatory(), message.properties(), message.body());
+        try {
+            channel.basicPublish(
+                    failures.exchange(),
+                    message.routingKey(),
+                    message.mandatory(),
+                    message.properties(),
+                    message.body());
+        } catch (IOException | ShutdownSignalException failure) {
+            if (channel.isOpen()) {
+                throw failure;
+            }
+            return true; // closed() decides the outcome.
+        }
         if (alone) {
-            awaitConfirms();
+            awaitRoom(true);
             // If the broker refused the size, this channel is closed and carries nothing more.
-            largestBody = message.body().length;
+            largestBody = Math.max(largestBody, message.body().length);
         }
+        return true;
     }
 
     /** Also ends when the channel or its connection closes. */
-    private synchronized void awaitConfirms() throws InterruptedException {
-        while (!unconfirmed.isEmpty()) {
+    private synchronized void awaitRoom(boolean alone) throws InterruptedException {
+        while (unconfirmed.size() >= (alone ? 1 : window.slots())) {
             wait();
         }
     }
@@ -108,29 +144,46 @@ final class ConfirmedChannel {
     }
 
     private void acked(long sequenceNumber, boolean multiple) {
-        complete(
-                sequenceNumber,
-                multiple,
-                sent -> sent.returned ? failures.unroutable(sent.message) : Outcome.applied());
+        answer(sequenceNumber, multiple, sent -> {
+            window.confirmed(sent.message.routingKey());
+            sent.send.result().complete(sent.returned ? failures.unroutable(sent.message) : Outcome.applied());
+        });
     }
 
     private void nacked(long sequenceNumber, boolean multiple) {
-        complete(sequenceNumber, multiple, sent -> failures.nacked(sent.message));
+        answer(sequenceNumber, multiple, sent -> {
+            Outcome outage = failures.nacked(sent.message);
+            window.refused(sent.message.routingKey());
+            // The full queue would reject these too, and every other queue would get them twice.
+            backlog.failUnsent(outage);
+            sent.send.result().complete(outage);
+        });
     }
 
     private void closed(ShutdownSignalException signal) {
+        Closure closure = Closure.of(signal);
         Outcome outage = failures.of(signal);
-        complete(Long.MAX_VALUE, true, sent -> sent.alone ? failures.closedAlone(sent.message, signal) : outage);
+        answer(Long.MAX_VALUE, true, sent -> {
+            if (closure.kind() == Closure.Kind.OUTAGE) {
+                sent.send.result().complete(outage);
+                return;
+            }
+            window.refused(sent.message.routingKey());
+            // An unexplained closure counts only if it recurs, because a broker that is stopping can cause one.
+            if (sent.send.suspect() || (sent.alone && closure.kind() != Closure.Kind.UNEXPLAINED)) {
+                sent.send.result().complete(failures.closedAlone(sent.message, closure));
+            } else {
+                backlog.add(new Send(sent.message, sent.send.result(), true));
+            }
+        });
     }
 
-    private void complete(long sequenceNumber, boolean multiple, Function<Sent, Outcome> outcome) {
-        List<Sent> answered;
-        synchronized (this) {
-            Map<Long, Sent> range = unconfirmed.subMap(multiple ? 0 : sequenceNumber, true, sequenceNumber, true);
-            answered = List.copyOf(range.values());
-            range.clear();
-            notifyAll();
-        }
-        answered.forEach(sent -> sent.result.complete(outcome.apply(sent)));
+    /** Holds the lock throughout, so that the writer sends nothing before it sees a refusal. The action must not block. */
+    private synchronized void answer(long sequenceNumber, boolean multiple, Consumer<Sent> action) {
+        Map<Long, Sent> range = unconfirmed.subMap(multiple ? 0 : sequenceNumber, true, sequenceNumber, true);
+        List<Sent> answered = List.copyOf(range.values());
+        range.clear();
+        notifyAll();
+        answered.forEach(action);
     }
 }

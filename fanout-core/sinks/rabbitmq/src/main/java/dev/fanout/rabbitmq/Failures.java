@@ -11,13 +11,16 @@ import java.security.cert.CertificateException;
 import org.jspecify.annotations.Nullable;
 
 /** Turns what went wrong into outcomes that name the cause and the remedy. */
-record Failures(String exchange) {
+record Failures(String exchange, boolean skipsUnroutable) {
 
     private static final String CHECK_BROKER = "check that the broker is running and reachable";
 
     Outcome unroutable(Message message) {
-        return Outcome.park("no queue is bound to " + target() + " for the routing key '"
-                + FanoutException.oneLine(message.routingKey()) + "': bind one and requeue, or discard the event");
+        String reason = "no queue is bound to " + target() + " for the routing key '"
+                + FanoutException.oneLine(message.routingKey()) + "'";
+        return skipsUnroutable
+                ? Outcome.skip(reason)
+                : Outcome.park(reason + ": bind one, or call skipUnroutable() on the sink's builder, then requeue");
     }
 
     Outcome headersTooLarge(Message message, int frameMax) {
@@ -26,15 +29,33 @@ record Failures(String exchange) {
     }
 
     /** Returns the outcome of a message that was the only unconfirmed one when its channel closed. */
-    Outcome closedAlone(Message message, ShutdownSignalException signal) {
-        if (signal.getReason() instanceof AMQP.Channel.Close close
-                && close.getReplyCode() == AMQP.PRECONDITION_FAILED
-                && close.getReplyText().contains("size")) {
-            return Outcome.park("a message of " + message.body().length + " bytes is too large for RabbitMQ ("
-                    + close.getReplyText()
-                    + "): raise max_message_size, restart the broker and requeue, or discard the event");
+    Outcome closedAlone(Message message, Closure closure) {
+        String text = FanoutException.oneLine(closure.text());
+        return switch (closure.kind()) {
+            case TOO_LARGE ->
+                Outcome.park("a message of " + message.body().length + " bytes is too large for RabbitMQ (" + text
+                        + "): raise max_message_size, restart the broker and requeue, or discard the event");
+            case FORBIDDEN_KEY ->
+                Outcome.park("RabbitMQ refuses a routing key (" + text
+                        + "): extend the user's topic permissions and requeue, or discard the event");
+            case INVALID_MESSAGE ->
+                Outcome.park("RabbitMQ refuses the message (" + text
+                        + "): discard the event, and append it without that header");
+            case UNEXPLAINED -> unexplained(message, text, closure.signal());
+            case OUTAGE -> of(closure.signal());
+        };
+    }
+
+    private Outcome unexplained(Message message, String text, ShutdownSignalException signal) {
+        String header = message.decodedHeader();
+        if (header != null) {
+            return Outcome.park("RabbitMQ cannot decode the header " + header + " (" + text
+                    + "): discard the event, and append it without that header");
         }
-        return of(signal);
+        // A wrapped outage leaves the decision to the engine, which parks the entity if others succeed.
+        return Outcome.failed(new FanoutException(
+                "cannot publish a message to " + target() + " (" + text + "): find the cause in the broker's log",
+                new OutageException(text, signal)));
     }
 
     Outcome nacked(Message message) {

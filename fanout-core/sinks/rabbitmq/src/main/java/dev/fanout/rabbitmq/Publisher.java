@@ -4,9 +4,11 @@ package dev.fanout.rabbitmq;
 import com.rabbitmq.client.Address;
 import dev.fanout.Outcome;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -22,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A blocked connection is kept. The broker would block a new one too, and could process the messages left in the old
  * one after their successors.
  */
-final class Publisher {
+final class Publisher implements ConfirmedChannel.Backlog {
 
     private static final int CLOSE_MILLIS = 2_000;
 
@@ -30,6 +32,8 @@ final class Publisher {
     private final List<Address> addresses;
     private final Failures failures;
     private final Set<CompletableFuture<Outcome>> unanswered = ConcurrentHashMap.newKeySet();
+    private final Queue<Send> unsent = new ConcurrentLinkedQueue<>();
+    private final SendWindow window = new SendWindow();
     private final ExecutorService writer = Executors.newSingleThreadExecutor(task -> {
         Thread thread = new Thread(task, "fanout-rabbitmq-writer");
         thread.setDaemon(true);
@@ -39,10 +43,10 @@ final class Publisher {
     private volatile @Nullable BrokerConnection connection;
     private volatile boolean closed;
 
-    Publisher(ConnectionSettings settings, List<Address> addresses, String exchange) {
+    Publisher(ConnectionSettings settings, List<Address> addresses, Failures failures) {
         this.settings = settings;
         this.addresses = addresses;
-        this.failures = new Failures(exchange);
+        this.failures = failures;
     }
 
     /** Queues a message. It is not sent if the result is cancelled or has failed by its turn. */
@@ -59,12 +63,25 @@ final class Publisher {
             result.complete(failures.blocked(blockedBy));
             return result;
         }
-        try {
-            writer.execute(() -> write(message, result));
-        } catch (RejectedExecutionException shutDown) {
-            result.complete(failures.sinkClosed());
-        }
+        add(new Send(message, result, false));
         return result;
+    }
+
+    @Override
+    public void add(Send send) {
+        unsent.add(send);
+        try {
+            writer.execute(this::writeNext);
+        } catch (RejectedExecutionException shutDown) {
+            failUnsent(failures.sinkClosed());
+        }
+    }
+
+    @Override
+    public void failUnsent(Outcome outage) {
+        for (Send send = unsent.poll(); send != null; send = unsent.poll()) {
+            send.result().complete(outage);
+        }
     }
 
     /** Fails all messages and drops the connection with whatever it has not sent. Returns the outage. */
@@ -94,10 +111,17 @@ final class Publisher {
         awaitWriter();
     }
 
-    private void write(Message message, CompletableFuture<Outcome> result) {
-        if (result.isDone()) {
-            return;
+    private void writeNext() {
+        Send send = unsent.poll();
+        boolean handled = false;
+        while (send != null && !handled) {
+            handled = send.result().isDone() || write(send);
         }
+    }
+
+    /** Returns false if the message is unsent and needs a new channel. */
+    private boolean write(Send send) {
+        CompletableFuture<Outcome> result = send.result();
         try {
             BrokerConnection current = connection;
             if (current == null || !current.isOpen()) {
@@ -107,11 +131,11 @@ final class Publisher {
                 // Check after the assignment: close() then either aborts this connection or is noticed here.
                 if (closed) {
                     result.complete(failures.sinkClosed());
-                    return;
+                    return true;
                 }
                 current.open(settings, addresses);
             }
-            current.publish(message, result);
+            return current.publish(send, window, this);
         } catch (Throwable failure) {
             // A write that fails halfway leaves the channel's sequence numbers unknown. If the result is done, the
             // failure is known already, and the messages that were queued since then deserve a new connection.
@@ -119,6 +143,7 @@ final class Publisher {
                 failAll(failures.of(failure));
             }
             abortConnection();
+            return true;
         }
     }
 

@@ -33,7 +33,8 @@ import java.util.stream.Stream;
  * sends an entity's next message only then. A failure can repeat messages, so consumers compare {@link
  * Event#gateVersion()}.
  *
- * <p>A message that is unroutable or too large parks its entity. A lost or blocked connection, a missing exchange, a
+ * <p>A message that is too large, has a forbidden routing key or is otherwise refused parks its entity. So does an
+ * unroutable one, unless the sink {@linkplain Builder#skipUnroutable() skips it}. A lost or blocked connection, a missing exchange, a
  * full queue and refused credentials are outages, which park nothing. The sink declares no exchange and no queue.
  *
  * <p>Thread-safe. Close the sink after the engine.
@@ -53,7 +54,8 @@ public final class RabbitSink implements Projection, AutoCloseable {
         this.timeout = builder.timeout;
         this.settings = new ConnectionSettings(builder.factory, timeout);
         this.layout = new MessageLayout(builder.source, builder.routingKey, builder.listedKeys);
-        this.publisher = new Publisher(settings, builder.addresses, builder.exchange);
+        this.publisher =
+                new Publisher(settings, builder.addresses, new Failures(builder.exchange, builder.skipsUnroutable));
         this.batches = new AsyncSink(timeout, WINDOW) {
             @Override
             protected CompletionStage<?> send(Event event) {
@@ -123,8 +125,9 @@ public final class RabbitSink implements Projection, AutoCloseable {
         }
         CompletionStage<Outcome> result = publisher.publish(messages.get(0));
         for (Message next : messages.subList(1, messages.size())) {
-            result = result.thenCompose(
-                    outcome -> outcome.acknowledged() ? publisher.publish(next) : completedFuture(outcome));
+            result = result.thenCompose(outcome -> outcome.acknowledged()
+                    ? publisher.publish(next).thenApply(last -> last.acknowledged() ? outcome : last)
+                    : completedFuture(outcome));
         }
         return result;
     }
@@ -138,6 +141,7 @@ public final class RabbitSink implements Projection, AutoCloseable {
         private Function<? super Event, String> routingKey =
                 event -> event.entity().type();
         private List<String> listedKeys = List.of();
+        private boolean skipsUnroutable;
         private String source = "/fanout";
         private Duration timeout = Duration.ofSeconds(30);
 
@@ -203,6 +207,18 @@ public final class RabbitSink implements Projection, AutoCloseable {
                     .distinct()
                     .toList();
             routingKey = Objects.requireNonNull(function, "function");
+            return this;
+        }
+
+        /**
+         * Skips an event if no queue is bound for its routing key. By default, such an event parks its entity, which
+         * holds back the entity's later events. The status and the meters count skipped events. A queue that is bound later
+         * gets them only through a rebuild.
+         *
+         * @return this builder
+         */
+        public Builder skipUnroutable() {
+            skipsUnroutable = true;
             return this;
         }
 

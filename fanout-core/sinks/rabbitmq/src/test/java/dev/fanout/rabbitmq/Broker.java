@@ -37,7 +37,8 @@ import javax.net.ssl.TrustManagerFactory;
 
 /**
  * The module's one RabbitMQ node and its own epmd, in a temporary directory on free loopback ports. Both end with the
- * JVM. The property {@code fanout.rabbitmq.server} selects another start script.
+ * JVM. Uses the version that {@code .ci/install-packages} installs, or outside CI falls back to Debian's.
+ * The property {@code fanout.rabbitmq.server} selects another start script.
  */
 final class Broker {
 
@@ -45,8 +46,15 @@ final class Broker {
     static final int MAX_MESSAGE_BYTES = 256 * 1024;
     static final Duration PATIENCE = Duration.ofMinutes(2);
 
-    private static final Path SERVER =
-            Path.of(System.getProperty("fanout.rabbitmq.server", "/usr/lib/rabbitmq/bin/rabbitmq-server"));
+    private static final Path CONDA_SERVER = Path.of("/opt/fanout-test/rabbitmq/lib/rabbitmq/sbin/rabbitmq-server");
+    private static final boolean IN_CI = "true".equals(System.getenv("CI"));
+    private static final Path SERVER = Path.of(System.getProperty(
+            "fanout.rabbitmq.server",
+            IN_CI || Files.exists(CONDA_SERVER) ? CONDA_SERVER.toString() : "/usr/lib/rabbitmq/bin/rabbitmq-server"));
+
+    /** Conda and Debian both install Erlang beside RabbitMQ. */
+    private static final Path ERLANG = SERVER.resolve("../../../erlang/bin").normalize();
+
     static final String PASSWORD = "test-only";
 
     private static Broker shared;
@@ -81,7 +89,7 @@ final class Broker {
                         "ssl_options.keyfile = " + directory.resolve("server.pem"),
                         "max_message_size = " + MAX_MESSAGE_BYTES,
                         "disk_free_limit.absolute = 1MB"));
-        epmd = launch("epmd.log", "epmd", "-address", HOST, "-port", "" + epmdPort);
+        epmd = launch("epmd.log", erlang("epmd"), "-address", HOST, "-port", "" + epmdPort);
         Runtime.getRuntime().addShutdownHook(new Thread(this::remove));
         await().atMost(PATIENCE)
                 .ignoreExceptions()
@@ -90,8 +98,8 @@ final class Broker {
 
     /** Returns the running broker. Skips the test if RabbitMQ is not installed, except in CI. */
     static synchronized Broker shared() throws Exception {
-        String missing = SERVER + " is missing: install the package rabbitmq-server";
-        assumeTrue(Files.isExecutable(SERVER) || "true".equals(System.getenv("CI")), missing);
+        String missing = SERVER + " is missing: run .ci/install-packages";
+        assumeTrue(Files.isExecutable(SERVER) || IN_CI, missing);
         assertThat(SERVER).as(missing).isExecutable();
         if (shared == null) {
             shared = new Broker();
@@ -124,9 +132,21 @@ final class Broker {
         await().atMost(PATIENCE).until(() -> call("rabbit_alarm get_alarms []").contains("memory") == raised);
     }
 
+    /** RabbitMQ 3 reads the first setting when it opens a channel, and 4 reads the second. */
+    void maxMessageBytes(int bytes) throws Exception {
+        call("application set_env [rabbit, max_message_size, " + bytes + "]");
+        call("persistent_term put [max_message_size, " + bytes + "]");
+    }
+
+    /** Evaluates Erlang expressions on the node. Unlike the arguments of {@link #call}, they can contain binaries. */
+    void evaluate(String expressions) throws Exception {
+        Path script = Files.writeString(directory.resolve("script.erl"), expressions + "\n");
+        assertThat(call("file eval [\"" + script + "\"]")).isEqualTo("ok");
+    }
+
     /** Calls an Erlang function on the node. This is much faster than rabbitmqctl. */
     String call(String function) throws Exception {
-        return run("erl_call", "-address", HOST + ":" + distributionPort, "-c", cookie, "-R", "-a", function);
+        return run(erlang("erl_call"), "-address", HOST + ":" + distributionPort, "-c", cookie, "-R", "-a", function);
     }
 
     ConnectionFactory factory() {
@@ -224,6 +244,12 @@ final class Broker {
                 .toList();
     }
 
+    private static String erlang(String program) {
+        return Files.isExecutable(ERLANG.resolve(program))
+                ? ERLANG.resolve(program).toString()
+                : program;
+    }
+
     private Process launch(String log, String... program) throws Exception {
         List<String> command = new ArrayList<>();
         if (new File("/usr/bin/setpriv").canExecute()) {
@@ -236,6 +262,7 @@ final class Broker {
                 .redirectOutput(directory.resolve(log).toFile());
         Map<String, String> environment = builder.environment();
         environment.keySet().removeIf(name -> name.startsWith("RABBITMQ_") || name.startsWith("ERL_"));
+        environment.put("PATH", ERLANG + File.pathSeparator + environment.get("PATH"));
         environment.put("HOME", directory.toString());
         environment.put("ERL_EPMD_ADDRESS", HOST);
         environment.put("ERL_EPMD_PORT", "" + epmdPort);

@@ -174,14 +174,14 @@ class RabbitEngineTest {
             assertThat(broker.drainNames(name)).containsOnly("a1", "a2", "z1", "z2");
 
             broker.bind(exchange, name, Map.of(), "lost");
-            broker.call("application set_env [rabbit, max_message_size, " + 2 * Broker.MAX_MESSAGE_BYTES + "]");
+            broker.maxMessageBytes(2 * Broker.MAX_MESSAGE_BYTES);
             try {
                 // A channel keeps its limit. An operator would restart the broker, which takes longer.
                 broker.call("rabbit_networking close_all_connections [\"reconfigured\"]");
                 fanout.children().requeue("rabbit");
                 await().atMost(PATIENCE).until(() -> fanout.children().parked("rabbit"), List<ParkedEntity>::isEmpty);
             } finally {
-                broker.call("application set_env [rabbit, max_message_size, " + Broker.MAX_MESSAGE_BYTES + "]");
+                broker.maxMessageBytes(Broker.MAX_MESSAGE_BYTES);
             }
         }
         assertThat(broker.drainNames(name))

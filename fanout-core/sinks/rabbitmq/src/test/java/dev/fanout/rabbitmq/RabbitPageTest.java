@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.rabbitmq.client.Address;
 import com.rabbitmq.client.ConnectionFactory;
 import dev.fanout.Append;
+import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.postgres.PostgresStore;
@@ -42,7 +43,7 @@ class RabbitPageTest {
     @BeforeEach
     void prepare(TestDatabase database) throws Exception {
         broker = Broker.shared();
-        broker.bind("shop", "billing", Map.of(), "order");
+        broker.bind("shop", "billing", Map.of(), "order", "order.placed");
         database.reset();
         builder = Fanout.builder(PostgresStore.of(database.dataSource())).stream("orders", s -> s.entities("order"));
     }
@@ -53,7 +54,10 @@ class RabbitPageTest {
         // snippet: rabbit-sink
         ConnectionFactory factory = new ConnectionFactory();
         factory.setUri(uri); // amqp://user:password@host:5672/vhost; for amqps, see TLS below
-        RabbitSink sink = RabbitSink.builder(factory, "shop").build();
+        RabbitSink sink = RabbitSink.builder(factory, "shop")
+                .routingKeys(Event::type, "order.placed", "order.paid")
+                .skipUnroutable()
+                .build();
         builder.child("orders-to-rabbit", c -> c.of("orders").selfGated(sink));
         // end
         try (sink) {
