@@ -8,6 +8,7 @@ import dev.fanout.Fanout;
 import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
+import dev.fanout.spi.internal.Acknowledgements;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,7 +21,9 @@ import redis.clients.jedis.UnifiedJedis;
 /**
  * Writes a batch as pipelined calls of one compare-and-set script, and turns the replies into outcomes.
  *
- * <p>A call that fails in the pipeline is repeated alone with EVAL, which also loads the script after a restart or a
+ * <p>A refused key parks its entity, and the other writes of its pipeline stand.
+ *
+ * <p>Any other call that fails is repeated alone with EVAL, which also loads the script after a restart or a
  * failover. Writes behind a failed one may already have run. That is harmless, because each write replaces the whole
  * value and the highest version wins.
  */
@@ -106,6 +109,10 @@ final class BatchWriter {
 
     /** Returns the outcomes up to and including the first unacknowledged one. */
     List<Outcome> write(List<Event> batch) {
+        return Acknowledgements.sendUnacknowledged(this, batch, this::writePipelines);
+    }
+
+    private List<Outcome> writePipelines(List<Event> batch) {
         long deadline = System.nanoTime() + CALL_BUDGET_NANOS;
         List<Outcome> outcomes = new ArrayList<>(batch.size());
         while (outcomes.size() < batch.size()) {
@@ -160,7 +167,7 @@ final class BatchWriter {
         return content == null ? script.call(key, version, expiry) : script.call(key, version, expiry, content);
     }
 
-    /** Adds an outcome for each acknowledged call. Returns the outcome of the first other call, if any. */
+    /** Adds an outcome for each answered call. If the batch must end, returns the outcome of the next event. */
     private @Nullable Outcome send(List<Event> events, List<Script.Call> calls, List<Outcome> outcomes, long deadline) {
         try {
             return sendAndConfirm(events, calls, outcomes, deadline);
@@ -176,6 +183,14 @@ final class BatchWriter {
             List<Event> events, List<Script.Call> calls, List<Outcome> outcomes, long deadline)
             throws InterruptedException {
         List<Client.Reply<Object>> replies = pipeline(calls);
+        if (allAnswered(replies)) {
+            for (int i = 0; i < replies.size(); i++) {
+                RuntimeException refusal = replies.get(i).failure();
+                reportConflict(events.get(i), replies.get(i).value());
+                outcomes.add(refusal == null ? Outcome.applied() : outcomeOf(refusal));
+            }
+            return firstFailure(replies) == null ? null : Outcome.retry(Duration.ZERO);
+        }
         Outcome failure = null;
         int written = 0;
         for (; written < calls.size(); written++) {
@@ -191,8 +206,8 @@ final class BatchWriter {
                 }
             }
         }
-        if (written > 0 && firstFailure(replies) != null) {
-            // Only a pipeline without a failed write is counted, and confirmed by replicas.
+        if (written > 0) {
+            // Only a fully answered pipeline is counted, and confirmed by replicas.
             RuntimeException again = firstFailure(pipeline(calls.subList(0, written)));
             if (again != null && replicaWait != null) {
                 throw new OutageException(describe(again), again);
@@ -211,10 +226,20 @@ final class BatchWriter {
                 ? client.pipeline(all, (pipeline, call) -> call.addTo(pipeline))
                 : replicaWait.send(client, all, writes.size());
         List<Client.Reply<Object>> ofWrites = replies.subList(0, writes.size());
-        if (firstFailure(ofWrites) == null) {
+        if (allAnswered(ofWrites)) {
             markers.recordAll(increments, replies.subList(writes.size(), all.size()));
         }
         return ofWrites;
+    }
+
+    /** Returns whether each write either succeeded or was refused because of its key. */
+    static boolean allAnswered(List<Client.Reply<Object>> replies) {
+        return replies.stream().allMatch(reply -> {
+            RuntimeException failure = reply.failure();
+            return failure == null
+                    || Client.isWrongType(failure)
+                    || String.valueOf(failure.getMessage()).startsWith(PlainValues.KEY_TAKEN);
+        });
     }
 
     private static @Nullable RuntimeException firstFailure(List<Client.Reply<Object>> replies) {
@@ -239,22 +264,26 @@ final class BatchWriter {
             reportConflict(event, client.onMaster(() -> call.run(jedis)));
             return Outcome.applied();
         } catch (RuntimeException failure) {
-            String message = String.valueOf(failure.getMessage());
-            if (message.startsWith(PlainValues.KEY_TAKEN)) {
-                return Outcome.park("another entity has the same key in Redis (" + FanoutException.oneLine(message)
-                        + "): make the key function return a different key for each entity, then rebuild the child");
-            }
-            if (plain != null && Client.isWrongType(failure)) {
-                return Outcome.park(
-                        "WRONGTYPE: the entity's key in Redis is not a string: delete that key or change the key function, then requeue");
-            }
-            if (Client.isWrongType(failure)) {
-                return Outcome.park("WRONGTYPE: the entity's key in Redis is not a hash: delete that key, or give the"
-                        + " sink a name that no other keys use, then requeue");
-            }
-            // All events run the same script, so any other error concerns the server, the network or the account.
-            return Outcome.failed(new OutageException(describe(failure), failure));
+            return outcomeOf(failure);
         }
+    }
+
+    private Outcome outcomeOf(RuntimeException failure) {
+        String message = String.valueOf(failure.getMessage());
+        if (message.startsWith(PlainValues.KEY_TAKEN)) {
+            return Outcome.park("another entity has the same key in Redis (" + FanoutException.oneLine(message)
+                    + "): make the key function return a different key for each entity, then rebuild the child");
+        }
+        if (plain != null && Client.isWrongType(failure)) {
+            return Outcome.park(
+                    "WRONGTYPE: the entity's key in Redis is not a string: delete that key or change the key function, then requeue");
+        }
+        if (Client.isWrongType(failure)) {
+            return Outcome.park("WRONGTYPE: the entity's key in Redis is not a hash: delete that key, or give the"
+                    + " sink a name that no other keys use, then requeue");
+        }
+        // All events run the same script, so any other error concerns the server, the network or the account.
+        return Outcome.failed(new OutageException(describe(failure), failure));
     }
 
     private static String describe(RuntimeException failure) {

@@ -17,7 +17,7 @@ record ReplicaWait(int replicas, Duration timeout) {
     /**
      * Sends the calls, and waits on each master that they reach.
      *
-     * @param writes the number of leading calls that must succeed; if one fails, nothing is confirmed
+     * @param writes the number of leading calls that must succeed or have their key refused; otherwise nothing is confirmed
      * @return one reply per call
      * @throws OutageException if too few replicas confirm in time, or the server refuses to wait
      */
@@ -33,7 +33,7 @@ record ReplicaWait(int replicas, Duration timeout) {
         }
         List<Client.Reply<Object>> replies = client.pipeline(commands, (pipeline, command) -> command.apply(pipeline));
         List<Client.Reply<Object>> ofCalls = replies.subList(0, calls.size());
-        if (ofCalls.stream().limit(writes).allMatch(Client.Reply::succeeded)) {
+        if (BatchWriter.allAnswered(ofCalls.subList(0, writes))) {
             replies.subList(calls.size(), replies.size()).forEach(reply -> requireConfirmed(client, reply));
         }
         return ofCalls;

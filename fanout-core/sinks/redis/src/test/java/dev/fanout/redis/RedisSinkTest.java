@@ -13,6 +13,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
+import dev.fanout.spi.internal.Acknowledgements;
 import dev.fanout.testkit.Events;
 import dev.fanout.testkit.ProjectionContract;
 import java.io.IOException;
@@ -165,6 +166,22 @@ class RedisSinkTest extends ProjectionContract {
         assertThat(failing.apply(List.of(event(asset(0), 1), event(asset(0), 2), event(asset(0), 3))))
                 .containsExactly(Outcome.applied(), Outcome.failed(failure));
         assertStored(sink, 1, 1);
+    }
+
+    @Test
+    void a_refused_key_repeats_no_other_write() throws Exception {
+        applyAll(sink, events(1, 1));
+        client.set(sink.key(asset(3)), "foreign");
+        admin.configResetStat();
+        Acknowledgements partition = new Acknowledgements();
+        List<Event> batch = events(10, 2);
+
+        assertThat(partition.call(() -> sink.apply(batch))).hasSize(4).last().isInstanceOf(Outcome.Park.class);
+        assertThat(partition.call(() -> sink.apply(batch.subList(4, 10))))
+                .hasSize(6)
+                .containsOnly(Outcome.applied());
+
+        assertThat(admin.info("commandstats")).contains("cmdstat_evalsha:calls=10,");
     }
 
     @Test
