@@ -55,6 +55,7 @@ public final class ForeignVersionDetector<T> implements BatchDelivery<T> {
     private final ProjectionInvoker invoker;
     private final Store<T> store;
     private final Attachment attachment;
+    private final Lease lease;
     private final BooleanSupplier owned;
     private final boolean readsLog;
     private final boolean isFirstOwner;
@@ -79,6 +80,7 @@ public final class ForeignVersionDetector<T> implements BatchDelivery<T> {
         this.invoker = invoker;
         this.store = store;
         this.attachment = attachment;
+        this.lease = lease;
         this.owned = owned;
         this.readsLog = source != RecordSourceKind.HISTORY;
         // A reattachment or an in-place rebuild raises the token. A new name or generation has new leases.
@@ -221,8 +223,9 @@ public final class ForeignVersionDetector<T> implements BatchDelivery<T> {
 
     private void report(Conflict conflict) {
         Event event = conflict.event();
-        if (store.leases().survey().incarnation().no() != event.incarnation() || !owned.getAsBoolean()) {
-            return; // a restore or a takeover has replaced this worker
+        if (store.leases().survey().leases().stream()
+                .noneMatch(held -> held.resource().equals(lease.resource()) && held.token() == lease.token())) {
+            return; // a restore or a takeover has raised the token, and this node has not noticed yet
         }
         String child = attachment.declared();
         String subject = IncompleteRebuilds.subject(child, attachment.generation());
