@@ -33,6 +33,10 @@ final class BulkOutcomes {
     private static final Pattern LIMIT = Pattern.compile("Limit of (total fields|mapping depth|nested fields) \\[\\d+]"
             + "|The number of nested documents has exceeded the allowed limit of \\[\\d+]");
 
+    /** Captures the memory that a write has asked for, and the node's limit for all writes together. */
+    private static final Pattern MEMORY_LIMIT =
+            Pattern.compile("_operation_bytes=(\\d{1,18}), max_\\w+_bytes=(\\d{1,18})]");
+
     private static final Pattern CURRENT_VERSION = Pattern.compile(".*current version \\[(\\d{1,18})]", Pattern.DOTALL);
 
     private static final Pattern FIELD = Pattern.compile("(?<=\\[)[^\\[\\]]+(?=])|(?<=field=\")[^\"]+");
@@ -53,6 +57,21 @@ final class BulkOutcomes {
 
     static boolean isDropped(Reply item) {
         return item.isOk() && item.body().getString("result", "").equals("noop");
+    }
+
+    /** Returns whether even an idle cluster would refuse a request of this size. Status 429 can mean that too. */
+    static boolean isTooLarge(Reply reply, long requestBytes) {
+        if (reply.status() != 429) {
+            return reply.status() == 413;
+        }
+        Matcher memory = MEMORY_LIMIT.matcher(reply.errorReason());
+        if (!memory.find()) {
+            return reply.errorReason().startsWith("Request contains an operation of size");
+        }
+        long asked = Long.parseLong(memory.group(1));
+        // Elasticsearch reserves a multiple of a document's size for parsing, in addition to the request itself.
+        long needed = asked > 2 * requestBytes ? asked + requestBytes : Math.max(asked, requestBytes);
+        return needed > Long.parseLong(memory.group(2));
     }
 
     static boolean isMappingRace(Reply item) {
@@ -124,9 +143,13 @@ final class BulkOutcomes {
                 : Outcome.failed(new FanoutException(message));
     }
 
-    Outcome tooLarge(int bytes) {
-        return Outcome.park("the document of " + bytes + " bytes is too large for " + index + " (status 413): shorten"
-                + " it, or raise http.max_content_length or the proxy's limit, then requeue");
+    Outcome tooLarge(Reply reply, int bytes) {
+        String limit = reply.status() == 413
+                ? "http.max_content_length or the proxy's limit"
+                : "the nodes' heap or their indexing_pressure.memory limits";
+        return Outcome.park("the document of " + bytes + " bytes is too large for " + index
+                + (reply.status() == 413 ? " (status 413)" : " (status 429)") + ": shorten it, or raise " + limit
+                + ", then requeue");
     }
 
     Outcome outage(Reply reply) {

@@ -244,21 +244,28 @@ final class BulkWriter {
             first.outcome = Outcome.failed(outage);
             return;
         }
-        if (reply.status() == 413 && writes.size() == 1) {
-            first.outcome = outcomes.tooLarge(first.lines.length);
-        } else if (reply.status() == 413 && !isPast(deadline)) {
-            send(writes.subList(0, writes.size() / 2), deadline);
+        int bytes = size(writes);
+        List<Write> oversized = new ArrayList<>();
+        if (BulkOutcomes.isTooLarge(reply, bytes)) {
+            oversized.addAll(writes);
         } else if (reply.isOk()
                 && reply.body().get("items") instanceof JsonArray items
                 && items.size() == writes.size()) {
             for (int i = 0; i < writes.size(); i++) {
-                accept(
-                        writes.get(i),
-                        Reply.ofItem(items.getJsonObject(i)),
-                        reply.body().containsKey("ingest_took"));
+                Reply item = Reply.ofItem(items.getJsonObject(i));
+                if (!BulkOutcomes.isTooLarge(item, bytes)) {
+                    accept(writes.get(i), item, reply.body().containsKey("ingest_took"));
+                } else {
+                    oversized.add(writes.get(i));
+                }
             }
         } else {
             first.outcome = outcomes.outage(reply);
+        }
+        if (!oversized.isEmpty() && writes.size() == 1) {
+            first.outcome = outcomes.tooLarge(reply, bytes);
+        } else if (!oversized.isEmpty() && !isPast(deadline)) {
+            send(oversized.subList(0, Math.max(1, oversized.size() / 2)), deadline);
         }
     }
 
@@ -374,9 +381,12 @@ final class BulkWriter {
         }
     }
 
+    private static int size(List<Write> writes) {
+        return writes.stream().mapToInt(write -> write.lines.length).sum();
+    }
+
     private static byte[] concatenate(List<Write> writes) {
-        ByteBuffer body = ByteBuffer.allocate(
-                writes.stream().mapToInt(write -> write.lines.length).sum());
+        ByteBuffer body = ByteBuffer.allocate(size(writes));
         writes.forEach(write -> body.put(write.lines));
         return body.array();
     }

@@ -124,7 +124,14 @@ final class DocumentRepair {
 
     private Reply send(byte[] lines) throws InterruptedException {
         Reply reply = api.await(indexes.startBulk(generation, lines));
-        return reply.isOk() ? Reply.ofItem(reply.body().getJsonArray("items").getJsonObject(0)) : reply;
+        Reply item =
+                reply.isOk() ? Reply.ofItem(reply.body().getJsonArray("items").getJsonObject(0)) : reply;
+        if (BulkOutcomes.isTooLarge(item, lines.length)) {
+            throw new FanoutException(
+                    "the document of " + lines.length + " bytes is too large for " + indexes.index(generation) + " ("
+                            + item.summary() + "): shorten it, or raise the cluster's limit");
+        }
+        return item;
     }
 
     /** Returns false after a conflict, and throws if the index refuses the write. */
@@ -133,7 +140,6 @@ final class DocumentRepair {
             return item.isOk();
         }
         if (!item.isOk()
-                && item.status() != 413
                 && outcomes.refused(item) instanceof Outcome.Failed failed
                 && failed.cause() instanceof OutageException outage) {
             throw outage;

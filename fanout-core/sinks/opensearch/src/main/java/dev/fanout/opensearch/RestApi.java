@@ -19,14 +19,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.opensearch.client.opensearch.OpenSearchClient;
 import org.opensearch.client.opensearch.generic.Body;
 import org.opensearch.client.opensearch.generic.OpenSearchGenericClient;
+import org.opensearch.client.opensearch.generic.Request;
 import org.opensearch.client.opensearch.generic.Requests;
 import org.opensearch.client.opensearch.generic.Response;
+import org.opensearch.client.transport.TransportOptions;
 
 /**
  * Sends requests through the user's client and limits the wait for each response.
@@ -138,7 +141,8 @@ final class RestApi {
     Reply send(String method, String path, Map<String, String> query, @Nullable JsonObject json)
             throws InterruptedException {
         Body body = json == null ? null : Body.from(json.toString().getBytes(UTF_8), "application/json");
-        return await(start(method, path, query, body));
+        return await(
+                new Call(execute(client, Requests.create(method, path, List.of(), query, body)), deadline(), null));
     }
 
     /** Starts a bulk request. With {@code require_alias}, a write to a missing index fails instead of creating it. */
@@ -150,18 +154,42 @@ final class RestApi {
                 timeout.toMillis() + "ms",
                 "filter_path",
                 BULK_RESPONSE_FIELDS);
-        return start("POST", "/" + target + "/_bulk", query, Body.from(lines, "application/x-ndjson"));
+        String path = "/" + target + "/_bulk";
+        Supplier<Request> request =
+                () -> Requests.create("POST", path, List.of(), query, Body.from(lines, "application/x-ndjson"));
+        return new Call(execute(client, request.get()), deadline(), request.get());
     }
 
-    /** A request in flight, and the {@link System#nanoTime()} at which it times out. */
-    record Call(CompletableFuture<Response> response, long deadline) {}
+    /**
+     * A request in flight.
+     *
+     * @param deadline the {@link System#nanoTime()} at which it times out
+     * @param fallback a copy of the request, to send if this one fails without a response
+     */
+    record Call(
+            CompletableFuture<Response> response,
+            long deadline,
+            @Nullable Request fallback) {}
 
-    private Call start(String method, String path, Map<String, String> query, @Nullable Body body) {
-        long deadline = System.nanoTime() + timeout.toNanos();
+    private long deadline() {
+        return System.nanoTime() + timeout.toNanos();
+    }
+
+    /** The header is an option of the client, because the transports ignore the headers of a request. */
+    private OpenSearchGenericClient expectingContinue() {
+        TransportOptions options = client._transportOptions() != null
+                ? client._transportOptions()
+                : client._transport().options();
+        TransportOptions.Builder builder = options == null ? TransportOptions.builder() : options.toBuilder();
+        return client.withTransportOptions(
+                builder.addHeader("Expect", "100-continue").build());
+    }
+
+    private static CompletableFuture<Response> execute(OpenSearchGenericClient client, Request request) {
         try {
-            return new Call(client.executeAsync(Requests.create(method, path, List.of(), query, body)), deadline);
+            return client.executeAsync(request);
         } catch (RuntimeException failure) {
-            return new Call(CompletableFuture.failedFuture(failure), deadline);
+            return CompletableFuture.failedFuture(failure);
         }
     }
 
@@ -176,7 +204,7 @@ final class RestApi {
                     "OpenSearch did not respond within " + timeout + ": check the cluster, or raise requestTimeout",
                     late);
         } catch (ExecutionException failure) {
-            return errorReply(failure);
+            return errorReply(call, failure);
         } catch (IOException | RuntimeException failure) {
             throw unavailable(failure);
         } finally {
@@ -185,12 +213,18 @@ final class RestApi {
     }
 
     /** Recovers the response that a transport has reported as an exception, or throws if there was no response. */
-    private static Reply errorReply(ExecutionException failure) {
+    private Reply errorReply(Call call, ExecutionException failure) throws InterruptedException {
         for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
             Matcher response = ERROR_RESPONSE.matcher(String.valueOf(cause.getMessage()));
             if (response.find()) {
                 return new Reply(Integer.parseInt(response.group(1)), parse(response.group(2)));
             }
+        }
+        Request fallback = call.fallback();
+        if (fallback != null) {
+            // A server may close the connection while an oversized body is still being sent, and its 413 is then lost.
+            // The fallback waits for the server's consent before it sends the body. Versions make the repeat safe.
+            return await(new Call(execute(expectingContinue(), fallback), call.deadline(), null));
         }
         throw unavailable(Objects.requireNonNullElse(failure.getCause(), failure));
     }

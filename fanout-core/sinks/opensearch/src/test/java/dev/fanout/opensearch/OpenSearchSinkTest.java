@@ -132,6 +132,30 @@ class OpenSearchSinkTest {
     }
 
     @Test
+    void a_document_parks_if_the_server_closes_the_connection_because_of_its_size() throws Exception {
+        responder = (exchange, documents) -> {
+            if (exchange.getRequestHeaders().containsKey("Expect")) {
+                reply(exchange, 413, "{}");
+            } else {
+                exchange.close();
+            }
+        };
+
+        assertThat(parkCause(sink().build().apply(named(PUMP, 1, "one")))).contains("too large");
+    }
+
+    @Test
+    void a_rejection_for_lack_of_memory_parks_only_a_document_that_exceeds_the_whole_limit() throws Exception {
+        String rejected = """
+                {"index": {"status": 429, "error": {"reason": "[primary_operation_bytes=300, max_primary_bytes=%d]"}}}""";
+        responder = (exchange, documents) -> items(exchange, List.of(rejected.formatted(1_000)));
+        assertThat(outage(sink().build().apply(named(PUMP, 1, "one")))).contains("overloaded");
+
+        responder = (exchange, documents) -> items(exchange, List.of(rejected.formatted(299)));
+        assertThat(parkCause(sink().build().apply(named(PUMP, 1, "one")))).contains("indexing_pressure");
+    }
+
+    @Test
     void a_large_batch_is_acknowledged_only_up_to_the_half_that_failed() throws Exception {
         responder = (exchange, documents) ->
                 items(exchange, documents == 300 ? Collections.nCopies(300, CREATED) : List.of());
