@@ -132,6 +132,7 @@
     <plugin.assembly.version>3.8.0</plugin.assembly.version>
     <plugin.clean.version>3.5.0</plugin.clean.version>
     <plugin.compiler.version>3.15.0</plugin.compiler.version>
+    <plugin.dependency.version>3.8.1</plugin.dependency.version>
     <plugin.deploy.version>3.1.4</plugin.deploy.version>
     <plugin.enforcer.version>3.7.0</plugin.enforcer.version>
     <!-- 3.7 needs Maven 3.9 -->

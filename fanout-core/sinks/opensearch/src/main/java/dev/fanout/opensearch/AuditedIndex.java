@@ -86,7 +86,10 @@ final class AuditedIndex implements AuditedStore {
     static boolean isExplained(Entry entry, String expected) {
         String revision = entry.revision();
         String content = entry.content();
-        return revision != null && content != null && SourceChanges.explains(revision, content, expected);
+        return revision != null
+                && content != null
+                && (SourceChanges.explains(revision, content, expected)
+                        || ExcludedVectors.explains(revision, content, expected));
     }
 
     @Override
@@ -110,16 +113,19 @@ final class AuditedIndex implements AuditedStore {
 
     @Override
     public List<Entry> read(List<Key> wanted) throws InterruptedException {
-        SourceChanges changes = SourceChanges.of(describe());
-        return entries(places(wanted), changes);
+        JsonObject description = describe();
+        SourceChanges changes = SourceChanges.of(description);
+        ExcludedVectors vectors = comparedVectors(description);
+        return entries(places(wanted, vectors), changes, vectors);
     }
 
     @Override
     public List<String> limitations() throws InterruptedException {
         List<String> limitations = new ArrayList<>();
         if (SourceChanges.of(describe()).any()) {
-            limitations.add("it does not see an edit that keeps a document's _version and stamp, because " + index
-                    + " has an ingest pipeline or a filtered _source (build the whole document in the mapper instead)");
+            limitations.add(
+                    "it does not see an edit that keeps a document's _version and stamp, because " + index
+                            + " has an ingest pipeline or a filtered or synthetic _source (build the whole document in the mapper instead)");
         }
         long unowned = keys.sink() == null ? 0 : countUnowned();
         if (unowned > 0) {
@@ -145,9 +151,11 @@ final class AuditedIndex implements AuditedStore {
 
     @Override
     public boolean repair(Repair repair) throws InterruptedException {
-        SourceChanges changes = SourceChanges.of(describe());
-        Place place = places(List.of(repair.key())).get(0);
-        List<Entry> entries = entries(List.of(place), changes);
+        JsonObject description = describe();
+        SourceChanges changes = SourceChanges.of(description);
+        ExcludedVectors vectors = comparedVectors(description);
+        Place place = places(List.of(repair.key()), vectors).get(0);
+        List<Entry> entries = entries(List.of(place), changes, vectors);
         String revision = entries.isEmpty() ? null : entries.get(0).revision();
         StoredDocument stored = place.stored();
         return Objects.equals(revision, repair.found().revision())
@@ -160,10 +168,17 @@ final class AuditedIndex implements AuditedStore {
         if (indexes.deletions() != null) {
             indexes.check(generation);
         }
-        return Indexes.description(api.send("GET", "/" + index, null), index);
+        return indexes.describe(generation);
     }
 
-    private List<Place> places(List<Key> wanted) throws InterruptedException {
+    /** If the index changes documents in other ways too, the stamp's checksum covers the vectors. */
+    private ExcludedVectors comparedVectors(JsonObject description) throws InterruptedException {
+        return SourceChanges.of(description).any()
+                ? ExcludedVectors.NONE
+                : ExcludedVectors.read(api, index, description);
+    }
+
+    private List<Place> places(List<Key> wanted, ExcludedVectors vectors) throws InterruptedException {
         List<DocumentAddress> addresses =
                 wanted.stream().map(key -> DocumentAddress.parse(key.id())).toList();
         Map<DocumentAddress, EntityRef> entities = new HashMap<>();
@@ -173,7 +188,7 @@ final class AuditedIndex implements AuditedStore {
                 entities.put(addresses.get(i), entity);
             }
         }
-        Map<DocumentAddress, StoredDocument> stored = documents.getAt(generation, addresses, true);
+        Map<DocumentAddress, StoredDocument> stored = documents.getWhole(generation, addresses, vectors);
         Map<EntityRef, Long> deleted = documents.deleted(List.copyOf(entities.values()));
         List<Place> places = new ArrayList<>();
         for (DocumentAddress address : addresses) {
@@ -184,14 +199,15 @@ final class AuditedIndex implements AuditedStore {
         return places;
     }
 
-    private List<Entry> entries(List<Place> places, SourceChanges changes) throws InterruptedException {
+    private List<Entry> entries(List<Place> places, SourceChanges changes, ExcludedVectors vectors)
+            throws InterruptedException {
         Map<String, JsonObject> indexed = changes.isFiltered() && !keys.isCustom() ? searchUnstamped(places) : Map.of();
         List<Entry> entries = new ArrayList<>();
         for (Place place : places) {
             StoredDocument stored = place.stored();
             String deleted = place.deletedVersion() == 0 ? "" : " deleted=" + place.deletedVersion();
             if (stored != null && place.address().holds(stored) && isOwn(place, stored)) {
-                String revision = stored.primaryTerm() + ":" + stored.sequenceNumber() + deleted;
+                String revision = stored.primaryTerm() + ":" + stored.sequenceNumber() + deleted + vectors.evidence();
                 entries.add(entry(
                         place,
                         stored,

@@ -110,7 +110,7 @@ final class ExistingIndex extends Indexes {
             throw unusable("can lose acknowledged writes in a crash: set index.translog.durability to request");
         }
         JsonObject mapping = object(description, "mappings");
-        Optional<String> problem = IndexDefinition.unsupported(mapping, keys);
+        Optional<String> problem = IndexDefinition.unsupportedIndex(description, keys);
         if (problem.isPresent()) {
             throw unusable("has a mapping that " + problem.get());
         }

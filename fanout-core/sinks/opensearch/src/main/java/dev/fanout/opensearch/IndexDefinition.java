@@ -78,6 +78,15 @@ final class IndexDefinition {
         settings = all.build();
     }
 
+    /** Checks an index's mapping, and also its settings, with which Elasticsearch can disable {@code _source}. */
+    static Optional<String> unsupportedIndex(JsonObject description, DocumentKeys keys) {
+        return unsupported(RestApi.object(description, "mappings"), keys)
+                .or(() -> keys.isCustom() && SourceChanges.isDisabled(description)
+                        ? Optional.of(
+                                "stores no _source, so the sink cannot tell whose a document is: remove index.mapping.source.mode")
+                        : Optional.empty());
+    }
+
     /** Returns why the sink cannot work with a mapping, and the remedy. */
     static Optional<String> unsupported(JsonObject mapping, DocumentKeys keys) {
         if (keys.isCustom() && hidesMetadata(RestApi.object(mapping, "_source"))) {

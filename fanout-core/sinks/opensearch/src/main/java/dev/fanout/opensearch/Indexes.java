@@ -95,7 +95,7 @@ sealed class Indexes permits ExistingIndex {
         if (reply.status() == 403 || !(description(reply, index).get("mappings") instanceof JsonObject mapping)) {
             return;
         }
-        Optional<String> problem = IndexDefinition.unsupported(mapping, keys);
+        Optional<String> problem = IndexDefinition.unsupportedIndex(description(reply, index), keys);
         if (problem.isPresent()) {
             throw new OutageException(
                     "the mapping of " + index + " " + problem.get() + " in the index template, and rebuild the child",
@@ -113,10 +113,15 @@ sealed class Indexes permits ExistingIndex {
                 "add the field " + Stamp.PATH + " to " + index(generation));
     }
 
-    /** Returns whether a pipeline or the mapping can make the stored {@code _source} differ from the sent one. */
+    /** Returns whether the {@code _source} that a read returns can differ from the sent one. */
     boolean sourceDiffers(int generation) throws InterruptedException {
-        JsonObject description = description(api.send("GET", "/" + index(generation), null), index(generation));
-        return SourceChanges.of(description).any();
+        JsonObject description = describe(generation);
+        return SourceChanges.of(description).any()
+                || ExcludedVectors.read(api, index(generation), description).any();
+    }
+
+    JsonObject describe(int generation) throws InterruptedException {
+        return description(api.send("GET", "/" + index(generation), null), index(generation));
     }
 
     /** Creates a generation's index unless it exists or was replaced. */

@@ -11,6 +11,7 @@ import dev.fanout.opensearch.RestApi.Reply;
 import jakarta.json.JsonObject;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -21,7 +22,8 @@ import org.opensearch.client.opensearch.OpenSearchClient;
 
 /**
  * Lets an {@link Audit} in shadow mode read an index that the application writes itself. An entry's content is the
- * document's {@code _source}. It never writes or refreshes, and needs only permission to read the index and its settings.
+ * document's {@code _source}. It never writes, and needs only permission to read the index and its settings. It
+ * refreshes only to read nested vectors from Elasticsearch 9.
  *
  * <p>Immutable and thread-safe. It does not close the client.
  */
@@ -144,20 +146,27 @@ public final class OpenSearchIndex implements AuditedStore {
 
     @Override
     public List<Entry> read(List<Key> wanted) throws InterruptedException {
-        describe();
+        ExcludedVectors vectors = ExcludedVectors.read(api, index, describe());
         List<DocumentAddress> addresses =
                 wanted.stream().map(key -> DocumentAddress.parse(key.id())).toList();
-        Map<String, String> parameters =
-                ignored.isEmpty() ? Map.of() : Map.of("_source_excludes", String.join(",", ignored));
+        Map<String, String> parameters = new HashMap<>(vectors.parameters());
+        if (!ignored.isEmpty()) {
+            parameters.put("_source_excludes", String.join(",", ignored));
+        }
         List<Entry> entries = new ArrayList<>();
         StoredDocuments.fetch(api, index, parameters, addresses, false).forEach((address, stored) -> {
             if (address.holds(stored)) {
-                String revision = stored.primaryTerm() + ":" + stored.sequenceNumber();
+                String revision = stored.primaryTerm() + ":" + stored.sequenceNumber() + vectors.evidence();
                 entries.add(new Entry(
                         address.key(), object(stored.response(), "_source").toString(), revision));
             }
         });
         return entries;
+    }
+
+    @Override
+    public boolean isEquivalent(Entry entry, String expected) {
+        return AuditedIndex.isExplained(entry, expected);
     }
 
     private @Nullable EntityRef entityOf(DocumentAddress address) {
@@ -186,7 +195,7 @@ public final class OpenSearchIndex implements AuditedStore {
         if (alias.containsKey("index_routing") || alias.containsKey("search_routing")) {
             throw unusable("is an alias with routing: use its index, with routing(..) and filter(..)");
         }
-        if (!object(description, "mappings", "_source").getBoolean("enabled", true)) {
+        if (SourceChanges.isDisabled(description)) {
             throw unusable("stores no _source, so its documents cannot be compared: enable _source");
         }
         return description;

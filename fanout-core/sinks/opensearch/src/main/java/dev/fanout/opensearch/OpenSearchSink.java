@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 import org.opensearch.client.opensearch.OpenSearchClient;
 
 /**
- * Keeps one OpenSearch document per entity. Declare it with {@link ChildSpec#selfGated}, and search through the alias
+ * Keeps one OpenSearch or Elasticsearch document per entity. Declare it with {@link ChildSpec#selfGated}, and search through the alias
  * that has the sink's name.
  *
  * <p>The sink sends bulk requests with {@link Event#gateVersion()} as the external version. After a version

@@ -7,6 +7,7 @@ import jakarta.json.JsonArray;
 import jakarta.json.JsonNumber;
 import jakarta.json.JsonObject;
 import jakarta.json.JsonValue;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,10 +18,11 @@ import org.jspecify.annotations.Nullable;
  * the fields that {@code _source} keeps must also be the expected ones. The entry's revision carries this evidence.
  *
  * @param isFiltered whether the mapping filters or disables {@code _source}
- * @param hasPipeline whether the index has an ingest pipeline
+ * @param isRewritten whether the index has an ingest pipeline or a synthetic {@code _source}
  */
-record SourceChanges(boolean isFiltered, boolean hasPipeline) {
+record SourceChanges(boolean isFiltered, boolean isRewritten) {
 
+    private static final Set<String> SYNTHETIC_MODES = Set.of("logsdb", "time_series");
     private static final String SENT = " sent=";
     private static final String UNKNOWN = "unknown";
     private static final String PIPELINE = " pipeline";
@@ -28,18 +30,32 @@ record SourceChanges(boolean isFiltered, boolean hasPipeline) {
     static SourceChanges of(JsonObject description) {
         JsonObject settings = object(description, "settings", "index");
         return new SourceChanges(
-                !object(description, "mappings", "_source").isEmpty(),
-                !settings.getString("default_pipeline", "_none").equals("_none")
+                !object(description, "mappings", "_source").isEmpty() || isDisabled(description),
+                mode(description).equalsIgnoreCase("synthetic")
+                        || !settings.getString("default_pipeline", "_none").equals("_none")
                         || !settings.getString("final_pipeline", "_none").equals("_none"));
     }
 
+    static boolean isDisabled(JsonObject description) {
+        return !object(description, "mappings", "_source").getBoolean("enabled", true)
+                || mode(description).equalsIgnoreCase("disabled");
+    }
+
+    /** Elasticsearch takes the source mode from a setting, from an older index's mapping or from the index mode. */
+    private static String mode(JsonObject description) {
+        JsonObject settings = object(description, "settings", "index");
+        String implied = SYNTHETIC_MODES.contains(settings.getString("mode", "")) ? "synthetic" : "stored";
+        String mapped = object(description, "mappings", "_source").getString("mode", implied);
+        return object(settings, "mapping", "source").getString("mode", mapped);
+    }
+
     boolean any() {
-        return isFiltered || hasPipeline;
+        return isFiltered || isRewritten;
     }
 
     /** Returns the end of a revision. The checksum is null for a document of a release that wrote no stamp. */
     String evidence(@Nullable Long sentChecksum) {
-        return (hasPipeline ? PIPELINE : "") + SENT + (sentChecksum == null ? UNKNOWN : Long.toHexString(sentChecksum));
+        return (isRewritten ? PIPELINE : "") + SENT + (sentChecksum == null ? UNKNOWN : Long.toHexString(sentChecksum));
     }
 
     /** Returns whether the index has made the stored text from the expected one. */

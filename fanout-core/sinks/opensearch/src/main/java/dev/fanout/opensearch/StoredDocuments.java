@@ -33,7 +33,9 @@ final class StoredDocuments {
 
     /** Returns the document, or its version if the mapping disables {@code _source}. */
     Optional<?> read(int generation, EntityRef entity) throws InterruptedException {
-        StoredDocument stored = get(generation, List.of(entity), true).get(entity);
+        DocumentAddress address = keys.locate(entity);
+        ExcludedVectors vectors = ExcludedVectors.read(api, indexes.index(generation), indexes.describe(generation));
+        StoredDocument stored = getWhole(generation, List.of(address), vectors).get(address);
         if (stored == null || stored.isTombstone() || keys.belongsToAnother(entity, stored)) {
             return Optional.empty();
         }
@@ -97,13 +99,18 @@ final class StoredDocuments {
 
     Map<DocumentAddress, StoredDocument> getAt(int generation, List<DocumentAddress> addresses, boolean whole)
             throws InterruptedException {
-        Map<String, String> query =
-                Map.of("stored_fields", Stamp.PATH, "_source", whole ? "true" : DocumentEncoder.METADATA);
-        String index = indexes.index(generation);
-        boolean mayBeMissing = keys.sink() == null;
-        return whole
-                ? fetch(api, index, query, addresses, mayBeMissing)
-                : request(api, index, query, addresses, mayBeMissing);
+        if (whole) {
+            return getWhole(generation, addresses, ExcludedVectors.NONE);
+        }
+        Map<String, String> query = Map.of("stored_fields", Stamp.PATH, "_source", DocumentEncoder.METADATA);
+        return request(api, indexes.index(generation), query, addresses, keys.sink() == null);
+    }
+
+    Map<DocumentAddress, StoredDocument> getWhole(
+            int generation, List<DocumentAddress> addresses, ExcludedVectors vectors) throws InterruptedException {
+        Map<String, String> query = new HashMap<>(vectors.parameters());
+        query.putAll(Map.of("stored_fields", Stamp.PATH, "_source", "true"));
+        return fetch(api, indexes.index(generation), query, addresses, keys.sink() == null);
     }
 
     /** Reads whole documents in several requests. If the index may be missing, it then counts as empty. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Keeps an OpenSearch index up to date with versioned bulk writes. */
+/** Keeps an OpenSearch or Elasticsearch index up to date with versioned bulk writes. */
 @NullMarked
 package dev.fanout.opensearch;
 

@@ -13,8 +13,12 @@ import org.junit.jupiter.api.Tag;
 @Tag("long")
 class OpenSearchContractTest extends ProjectionContract {
 
-    private final TestServer server = TestServer.running();
+    private final TestServer server = server();
     private String name;
+
+    TestServer server() {
+        return TestServer.running();
+    }
 
     @AfterEach
     void deleteIndexes() {

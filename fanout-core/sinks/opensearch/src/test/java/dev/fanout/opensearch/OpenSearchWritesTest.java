@@ -33,11 +33,15 @@ class OpenSearchWritesTest {
     private static final EntityRef PUMP = EntityRef.of("asset", "pump");
     private static final EntityRef VALVE = EntityRef.of("asset", "valve");
 
-    private final TestServer server = TestServer.running();
+    private final TestServer server = server();
     private final String name = server.newName();
     private final OpenSearchSink sink = server.sink(name).build();
 
     record Named(String name) {}
+
+    TestServer server() {
+        return TestServer.running();
+    }
 
     @AfterEach
     void deleteIndexes() {
@@ -130,13 +134,16 @@ class OpenSearchWritesTest {
     @Test
     void a_refused_document_parks_without_its_content_in_the_cause() throws Exception {
         assertThat(parkCause(sink.apply(Events.of(PUMP, 1, "asset.sized", Map.of("size", "secret")))))
-                .contains("mapper_parsing_exception in field 'size'", "requeue")
+                .contains(
+                        (server.isElasticsearch() ? "document" : "mapper") + "_parsing_exception in field 'size'",
+                        "requeue")
                 .doesNotContain("secret");
         assertThat(parkCause(sink.apply(Events.of(PUMP, 1, "asset.sized", Map.of("secret", 1)))))
                 .contains("strict_dynamic_mapping_exception")
                 .doesNotContain("secret");
         assertThat(parkCause(sink.apply(named(PUMP, 1, "secret".repeat(6_000)))))
-                .contains("illegal_argument_exception in field 'name'")
+                .contains((server.isElasticsearch() ? "document_parsing" : "illegal_argument")
+                        + "_exception in field 'name'")
                 .doesNotContain("secret");
     }
 

@@ -3,9 +3,11 @@ package dev.fanout.opensearch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.OutageException;
 import dev.fanout.opensearch.RestApi.Reply;
 import jakarta.json.JsonObject;
 import java.io.File;
@@ -15,49 +17,94 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.opensearch.client.opensearch.OpenSearchClient;
 
-/** A real OpenSearch node in its own JVM, shared by the tests of this module. */
+/** A real OpenSearch or Elasticsearch node in its own JVM, shared by the tests of this module. */
 final class TestServer {
 
     static final String MAPPING = """
             {"dynamic": "strict", "properties": {"name": {"type": "keyword"}, "size": {"type": "long"}}}""";
 
-    private static TestServer shared;
+    private static TestServer sharedOpenSearch;
+    private static TestServer sharedElasticsearch;
 
     private final AtomicInteger names = new AtomicInteger();
     private final Path directory;
+
+    /** Null for OpenSearch. */
+    private final ElasticsearchHome home;
+
     private final int port;
     private final OpenSearchClient client;
     private final RestApi api;
     private volatile Process process;
 
-    private TestServer() throws IOException {
-        directory = Files.createTempDirectory("fanout-opensearch");
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
+    private TestServer(boolean isElasticsearch) {
+        try {
+            directory = Files.createTempDirectory("fanout-opensearch");
+            home = isElasticsearch ? new ElasticsearchHome(directory) : null;
+            try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+                port = free.getLocalPort();
+            }
+            client = isElasticsearch ? home.superuser(port) : clientOf(port);
+        } catch (IOException | GeneralSecurityException failure) {
+            throw new IllegalStateException(failure);
         }
-        client = clientOf(port);
         api = new RestApi(client, Duration.ofMinutes(1));
         Runtime.getRuntime().addShutdownHook(new Thread(this::delete));
     }
 
-    /** Returns the server, and starts it if it is not running. */
+    /** Returns OpenSearch, unless a system property selects Elasticsearch. Starts the server if it is not running. */
     static synchronized TestServer running() {
-        try {
-            shared = shared == null ? new TestServer() : shared;
-        } catch (IOException failure) {
-            throw new UncheckedIOException(failure);
+        if ("elasticsearch".equals(System.getProperty("fanout.test.search"))) {
+            return elasticsearch();
         }
-        shared.start();
-        return shared;
+        sharedOpenSearch = sharedOpenSearch == null ? new TestServer(false) : sharedOpenSearch;
+        sharedOpenSearch.start();
+        return sharedOpenSearch;
+    }
+
+    static synchronized TestServer elasticsearch() {
+        ElasticsearchHome.assumeDownloaded();
+        sharedElasticsearch = sharedElasticsearch == null ? new TestServer(true) : sharedElasticsearch;
+        sharedElasticsearch.start();
+        return sharedElasticsearch;
+    }
+
+    boolean isElasticsearch() {
+        return home != null;
+    }
+
+    /** Returns a new client. If the node has security, its API key has only the privileges that the manual lists. */
+    OpenSearchClient restrictedClient(String name) throws IOException, GeneralSecurityException {
+        if (!ElasticsearchHome.hasSecurity()) {
+            return clientOf(port);
+        }
+        String authorization = createApiKey(name);
+        return clientWith(() -> authorization);
+    }
+
+    OpenSearchClient clientWith(Supplier<String> authorization) throws IOException, GeneralSecurityException {
+        return home.client(port, authorization);
+    }
+
+    /** Returns the value for the Authorization header. */
+    String createApiKey(String name) {
+        JsonObject key = ok("POST", "/_security/api_key", """
+                {"name": "%s", "role_descriptors": {"sink": {"indices": [
+                    {"names": ["%s*"], "privileges": ["read", "write", "manage"]}]}}}""".formatted(name, name));
+        return "ApiKey " + key.getString("encoded");
     }
 
     static OpenSearchClient clientOf(int port) {
@@ -71,24 +118,29 @@ final class TestServer {
         }
         Path log = directory.resolve("node.log");
         try {
-            process = new ProcessBuilder(
-                            Path.of(System.getProperty("java.home"), "bin", "java")
-                                    .toString(),
-                            "-Xms512m",
-                            "-Xmx512m",
-                            "-XX:+UseSerialGC",
-                            "-XX:TieredStopAtLevel=1",
-                            "-cp",
-                            System.getProperty("java.class.path"),
-                            OpenSearchNode.class.getName(),
-                            directory.toString(),
-                            Integer.toString(port))
+            List<String> command = new ArrayList<>(List.of(
+                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                    "-Xms512m",
+                    "-Xmx512m",
+                    "-XX:+UseSerialGC",
+                    "-XX:TieredStopAtLevel=1"));
+            command.addAll(
+                    isElasticsearch()
+                            ? home.program()
+                            : List.of("-cp", System.getProperty("java.class.path"), OpenSearchNode.class.getName()));
+            command.addAll(List.of(directory.toString(), Integer.toString(port)));
+            process = new ProcessBuilder(command)
                     .redirectErrorStream(true)
                     .redirectOutput(log.toFile())
                     .start();
-            await().atMost(Duration.ofMinutes(3))
+            await().atMost(Duration.ofMinutes(5))
                     .until(() -> !process.isAlive() || Files.readString(log).contains("node is ready"));
             assertThat(Files.readString(log)).contains("node is ready");
+            if (isElasticsearch()) {
+                await().atMost(Duration.ofMinutes(5))
+                        .ignoreExceptionsInstanceOf(OutageException.class)
+                        .untilAsserted(() -> ok("GET", "/_cluster/health", Map.of("wait_for_status", "yellow"), null));
+            }
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }
@@ -116,6 +168,9 @@ final class TestServer {
     }
 
     private Reply send(String method, String path, Map<String, String> query, String json) {
+        assumeFalse(
+                isElasticsearch() && path.matches(".*/_(ingest|reindex|data_stream|\\w+_by_query).*"),
+                "the Elasticsearch test server lacks the module for " + path);
         try {
             return api.send(method, path, query, json == null ? null : IndexDefinition.parse("body", json));
         } catch (InterruptedException interrupted) {
