@@ -12,7 +12,6 @@ import dev.fanout.internal.delivery.BatchPlan.Due;
 import dev.fanout.internal.delivery.BatchPlanner;
 import dev.fanout.internal.delivery.ChildFilterRunner;
 import dev.fanout.internal.delivery.CursorState;
-import dev.fanout.internal.delivery.ExternalDelivery;
 import dev.fanout.internal.delivery.RetryTracker;
 import dev.fanout.internal.delivery.RetryTracker.Poison;
 import dev.fanout.internal.lookahead.DeliveryOrder;
@@ -188,7 +187,7 @@ final class BatchPipeline<T> {
 
     /** A checkpoint can wait if an external projection at the live log has settled a batch in order, without failure. */
     private Timing timing(BatchPlan plan, DeliveryAttempt<T> attempt, boolean backlog) {
-        boolean deferrable = batchDelivery instanceof ExternalDelivery
+        boolean deferrable = batchDelivery.mayDeferCheckpoint()
                 && !settings.checkpointInterval().isZero()
                 && !batchSelector.source().needsVerification()
                 && attempt.failure() == null

@@ -37,6 +37,11 @@ public interface BatchDelivery<T> {
         return NextStep.ON_SIGNAL;
     }
 
+    /** Returns whether the effects are complete without the checkpoint, so that it may be written later. */
+    default boolean mayDeferCheckpoint() {
+        return false;
+    }
+
     /** Creates, for each partition, a delivery that needs access to the cursor's state. */
     interface Factory {
 

@@ -37,6 +37,11 @@ public record ExternalDelivery<T>(
         implements BatchDelivery<T> {
 
     @Override
+    public boolean mayDeferCheckpoint() {
+        return true;
+    }
+
+    @Override
     public List<CallResult> deliver(BatchPlan plan, List<Due> events, CheckpointBuilder checkpointBuilder) {
         List<CallResult> results = concurrency == 1 ? deliverBatch(events) : byEntity(events);
         results.forEach(

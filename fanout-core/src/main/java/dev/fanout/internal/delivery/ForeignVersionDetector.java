@@ -114,6 +114,11 @@ public final class ForeignVersionDetector<T> implements BatchDelivery<T> {
     }
 
     @Override
+    public boolean mayDeferCheckpoint() {
+        return delivery.mayDeferCheckpoint();
+    }
+
+    @Override
     public List<CallResult> deliver(BatchPlan plan, List<Due> events, CheckpointBuilder checkpointBuilder)
             throws Exception {
         Instant newestBefore = newestDelivered;
