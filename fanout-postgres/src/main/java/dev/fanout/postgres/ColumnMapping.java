@@ -3,8 +3,8 @@ package dev.fanout.postgres;
 
 import dev.fanout.FanoutException;
 import dev.fanout.postgres.QueryShape.Column;
-import dev.fanout.spi.internal.AuditedTable;
 import dev.fanout.spi.internal.ContentDiff;
+import dev.fanout.spi.internal.engine.AuditedTable;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -4,7 +4,7 @@ package dev.fanout.postgres;
 import static dev.fanout.FanoutException.oneLine;
 
 import dev.fanout.FanoutException;
-import dev.fanout.spi.internal.AuditedTable;
+import dev.fanout.spi.internal.engine.AuditedTable;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;

@@ -5,7 +5,7 @@ import dev.fanout.Audit;
 import dev.fanout.EntityRef;
 import dev.fanout.postgres.QueryShape.Column;
 import dev.fanout.spi.internal.ContentDiff;
-import dev.fanout.spi.internal.TypedAuditSource;
+import dev.fanout.spi.internal.engine.TypedAuditSource;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -6,7 +6,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.FanoutException;
 import dev.fanout.postgres.QueryReader.Row;
-import dev.fanout.spi.internal.AuditedTable;
+import dev.fanout.spi.internal.engine.AuditedTable;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -12,7 +12,7 @@ import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Causes;
 import dev.fanout.spi.internal.AuditRecords.Phase;
-import dev.fanout.spi.internal.AuditedTable;
+import dev.fanout.spi.internal.engine.AuditedTable;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -2,11 +2,16 @@
 package dev.fanout.jdbc.internal;
 
 import dev.fanout.FanoutException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import javax.sql.DataSource;
@@ -29,7 +34,7 @@ public final class OutsideTransactionConnectionSource {
 
     private static final Logger LOG = LoggerFactory.getLogger(OutsideTransactionConnectionSource.class);
 
-    private static final String HAS_WRITTEN = "select pg_catalog.pg_current_xact_id_if_assigned() is not null";
+    private static final String HAS_WRITTEN = statement("jdbc/has-written");
 
     private final DataSource pool;
 
@@ -133,6 +138,15 @@ public final class OutsideTransactionConnectionSource {
                     + " PostgresStore a connection pool");
         }
         connection.commit();
+    }
+
+    private static String statement(String name) {
+        String path = "/dev/fanout/postgres/sql/" + name + ".sql";
+        try (InputStream file = OutsideTransactionConnectionSource.class.getResourceAsStream(path)) {
+            return new String(Objects.requireNonNull(file, path).readAllBytes(), StandardCharsets.UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static boolean hasWritten(Connection connection) throws SQLException {

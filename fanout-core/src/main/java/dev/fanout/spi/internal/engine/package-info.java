@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the engine offers to other modules of fanout. Not for applications. */
+/** Interfaces between the engine and other modules of fanout, apart from the store. Not for applications. */
 @NullMarked
 package dev.fanout.spi.internal.engine;
 

@@ -2,6 +2,7 @@
 package dev.fanout.postgres.internal.doctor;
 
 import dev.fanout.postgres.Doctor.Severity;
+import dev.fanout.postgres.internal.jdbc.Statements;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Set;
@@ -206,7 +207,7 @@ final class ServerChecks {
                         state + effect,
                         "Correct it where the server's command line or your provider sets it. Otherwise, run as a superuser:",
                         statement,
-                        "select pg_reload_conf();");
+                        Statements.raw("script/reload-settings.sql").strip());
             default ->
                 report.add(
                         severity,
