@@ -41,6 +41,9 @@ final class BulkOutcomes {
 
     private static final Pattern FIELD = Pattern.compile("(?<=\\[)[^\\[\\]]+(?=])|(?<=field=\")[^\"]+");
 
+    /** Captures only the types of dynamic mapping, so that no part of a document can match. */
+    private static final Pattern DYNAMIC_TYPE = Pattern.compile("] of type \\[(long|float|boolean|date|text)]");
+
     private final String index;
     private final IndexDefinition definition;
 
@@ -192,6 +195,14 @@ final class BulkOutcomes {
                 .filter(definition::declares)
                 .findFirst()
                 .map(field -> " in field '" + field + "'")
-                .orElse("");
+                .orElseGet(() -> typeConflict(item.errorReason()));
+    }
+
+    private static String typeConflict(String reason) {
+        Matcher type = DYNAMIC_TYPE.matcher(reason);
+        if (type.find()) {
+            return " (a value that does not fit the type " + type.group(1) + ")";
+        }
+        return reason.endsWith("but found a concrete value") ? " (a value where the mapping has an object)" : "";
     }
 }

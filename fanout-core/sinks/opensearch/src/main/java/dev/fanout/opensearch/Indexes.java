@@ -256,8 +256,8 @@ sealed class Indexes permits ExistingIndex {
         if (generation < active) {
             throw new OutageException(
                     index(generation) + " was replaced by " + index(active) + ". If this persists, the database was"
-                            + " restored or the child was recreated: delete the indexes " + name
-                            + ".g* and rebuild the child",
+                            + " restored or replaced, or the child was recreated: delete the index " + index(active)
+                            + " and any other " + name + ".g* by name, and rebuild the child",
                     null);
         }
     }

@@ -148,6 +148,23 @@ class OpenSearchWritesTest {
     }
 
     @Test
+    void a_conflict_in_a_dynamic_field_is_explained_without_the_fields_name() throws Exception {
+        OpenSearchSink dynamic = OpenSearchSink.builder(server.client(), name + "-dynamic")
+                .mapping("{}")
+                .document(Event::payload)
+                .build();
+        applyAll(dynamic, List.of(Events.of(PUMP, 1, "asset.saved", Map.of("secret", Map.of("size", 1)))));
+
+        assertThat(parkCause(dynamic.apply(Events.of(PUMP, 2, "asset.saved", Map.of("secret", "text")))))
+                .contains("a value where the mapping has an object")
+                .doesNotContain("secret");
+        assertThat(parkCause(
+                        dynamic.apply(Events.of(PUMP, 2, "asset.saved", Map.of("secret", Map.of("size", "secret"))))))
+                .contains("a value that does not fit the type long")
+                .doesNotContain("secret");
+    }
+
+    @Test
     void a_document_over_the_servers_limit_parks_alone() throws Exception {
         List<Outcome> outcomes =
                 sink.apply(List.of(named(VALVE, 1, "one"), named(PUMP, 1, "x".repeat(3 << 20)), named(PUMP, 2, "two")));
@@ -184,7 +201,7 @@ class OpenSearchWritesTest {
         for (Projection late : List.of(sink, first, server.sink(name).build())) {
             assertThat(outage(late.apply(named(PUMP, 3, "late")))).contains("rebuild the child");
             assertThat(outage(late.apply(Events.tombstone(PUMP, 4)))).contains("rebuild the child");
-            assertThatThrownBy(late::reset).hasMessageContaining("was replaced");
+            assertThatThrownBy(late::reset).hasMessageContainingAll("was replaced", "delete the index " + name + ".g2");
         }
         assertThatThrownBy(() -> sink.open(1)).hasMessageContaining("was replaced");
         assertThatThrownBy(() -> sink.activate(1)).hasMessageContaining("was replaced");
