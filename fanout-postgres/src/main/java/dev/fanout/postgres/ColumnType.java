@@ -45,8 +45,12 @@ record ColumnType(String name, int modifier, boolean isArray) {
         return !isArray && name.matches("int[248]|numeric");
     }
 
-    boolean isNumber() {
-        return isInteger() || name.startsWith("float");
+    /** Returns whether projections commonly add or append to such a value. */
+    boolean canAccumulate(@Nullable String value) {
+        return isArray
+                || isInteger()
+                || name.matches("float[48]|money|interval")
+                || (name.matches("jsonb?") && value != null && value.startsWith("["));
     }
 
     boolean isTemporal() {

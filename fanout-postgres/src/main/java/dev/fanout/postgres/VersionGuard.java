@@ -45,11 +45,18 @@ record VersionGuard(QueryRow row, Event event) {
         return row.read(tx);
     }
 
-    /** Returns the uncompared numbers besides the version. The guard may be all that keeps them from counting an event twice. */
+    /**
+     * Returns the uncompared columns that only the guard may keep from counting an event twice. If several columns could be
+     * the version, any of them could also be a counter.
+     */
     List<String> possibleCounters(Snapshot stored) {
         List<Column> versions = columns(stored);
         return row.shape().uncompared().stream()
-                .filter(column -> row.shape().all().type(column).isNumber() && !versions.contains(column))
+                .filter(column -> row.shape()
+                        .all()
+                        .type(column)
+                        .canAccumulate(stored.values().get(column)))
+                .filter(column -> !versions.equals(List.of(column)))
                 .map(Column::name)
                 .toList();
     }
@@ -61,17 +68,27 @@ record VersionGuard(QueryRow row, Event event) {
                 .filter(column -> shape.all().type(column).isInteger())
                 .toList();
         List<Column> named = numbers.stream()
-                .filter(column -> shape.version() == null
-                        ? column.name().toLowerCase(Locale.ROOT).contains("version")
-                        : column.equals(shape.version()))
+                .filter(column ->
+                        shape.version() == null ? isNamedVersion(column, stored) : column.equals(shape.version()))
                 .toList();
-        List<String> versions = List.of(Long.toString(event.version()), Long.toString(event.gateVersion()));
         return !named.isEmpty()
                 ? named
                 : numbers.stream()
                         .filter(shape.uncompared()::contains)
-                        .filter(column ->
-                                versions.contains(String.valueOf(stored.values().get(column))))
+                        .filter(column -> holdsVersion(column, stored))
                         .toList();
+    }
+
+    /** A name such as {@code schema_version} is not enough: a crash before {@link #restore} would leave its value lowered. */
+    private boolean isNamedVersion(Column column, Snapshot stored) {
+        String name = column.name().toLowerCase(Locale.ROOT);
+        return name.matches("(gate_?|event_?|entity_?)?version")
+                || (name.contains("version") && holdsVersion(column, stored));
+    }
+
+    private boolean holdsVersion(Column column, Snapshot stored) {
+        String value = stored.values().get(column);
+        return Long.toString(event.version()).equals(value)
+                || Long.toString(event.gateVersion()).equals(value);
     }
 }

@@ -69,6 +69,7 @@ class ProjectionRepairTest {
     @ParameterizedTest
     @CsvSource({"false, false", "false, true", "true, true"})
     void restores_computed_columns(boolean transactional, boolean guarded) throws Exception {
+        database.execute("alter table search add attributes jsonb default '{}'");
         start(transactional, UPSERT + (guarded ? GUARD : ""), table("name").store());
         saveTwice(4);
         fanout.erase(EntityRef.of("item", "4"));
@@ -124,6 +125,43 @@ class ProjectionRepairTest {
 
         database.execute("delete from search");
         assertThat(repair().findings()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = ';', textBlock = """
+            text[] default array['a']; s.total || excluded.total
+            jsonb default to_jsonb(array[1]); s.total || excluded.total
+            bigint default 0; s.total + excluded.applied
+            """)
+    void keeps_a_version_guard_that_may_protect_a_list_or_a_sum_equal_to_the_version(String type, String next)
+            throws Exception {
+        database.execute("alter table search add total " + type);
+        start(false, UPSERT + ", total = " + next + GUARD, table("name").store());
+        saveTwice(1);
+        List<String> right = database.column("select total::text from search");
+        database.execute("update search set name = 'edited'");
+
+        Audits.Summary result = repair();
+
+        assertThat(database.column("select total::text from search")).isEqualTo(right);
+        assertThat(result.repairRefusal().orElseThrow()).contains("total");
+    }
+
+    @Test
+    void lowers_no_column_that_is_only_named_like_a_version() throws Exception {
+        database.execute("alter table search add lock_version int default 70");
+        database.execute("alter table search rename applied to version");
+        start(
+                true,
+                (UPSERT + ", lock_version = s.lock_version + 1" + GUARD).replace("applied", "version"),
+                table("name").store());
+        saveTwice(2);
+        List<String> right = rows();
+        database.execute("update search set name = 'edited'; update search set version = version + 9 where id = 2");
+
+        repair();
+
+        assertThat(rows()).isEqualTo(right);
     }
 
     @Test
