@@ -215,7 +215,7 @@ public enum ProblemKind {
     DOCUMENT_TRIGGER(
             Rule.ERROR,
             "Triggers are missing, disabled or outdated, or their owner lacks privileges.",
-            "Install them with the SQL from `fanout documents trigger-sql`, enable them, or make the owner"
+            "Install them with the SQL from `Documents.triggerSql`, enable them, or make the owner"
                     + " an appender. A refresh follows."),
     DOCUMENT_LEFTOVER(
             Rule.WARNING,

@@ -12,9 +12,9 @@ select s.definition, 'document_trigger' as kind, 'ERROR' as severity,
        'Documents ' || s.definition || ' can miss changes: '
            || string_agg(format('the triggers of %I.%I are %s', s.schema_name, s.table_name, f.fault), '; ' order by s.table_name)
            || '.' as cause,
-       'Run the SQL from `fanout documents trigger-sql ' || s.definition || ' --view VIEW`'
-           ' or Documents.triggerSql as an appender that owns the tables, or restart with'
-           ' installTriggers(). Enable disabled triggers with ALTER TABLE. A refresh then starts by itself.' as remedy
+       'Run the SQL from Documents.triggerSql as an appender that owns the tables, or restart with installTriggers(). For a view or'
+           ' a query, fanout documents trigger-sql prints that SQL if its options repeat the whole definition; see its --help.'
+           ' Enable disabled triggers with ALTER TABLE. A refresh then starts by itself.' as remedy
   from ${schema}.document_source s
  cross join lateral ${schema}.document_trigger_fault(s.schema_name, s.table_name, s.function_name, s.marker, s.triggers) f (fault)
  where f.fault is not null
