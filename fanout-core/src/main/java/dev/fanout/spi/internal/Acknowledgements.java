@@ -114,15 +114,16 @@ public final class Acknowledgements {
             return batch;
         }
         List<Event> unsent = new ArrayList<>();
-        Set<EntityRef> resent = new HashSet<>();
         for (int i = 0; i < outcomes.length; i++) {
             Event event = batch.get(i);
-            Map<EventKey, Outcome> ofEntity = kept.get(new Key(sink, event.entity()));
-            if (ofEntity != null && !resent.contains(event.entity())) {
+            Key key = new Key(sink, event.entity());
+            Map<EventKey, Outcome> ofEntity = kept.get(key);
+            if (ofEntity != null) {
                 outcomes[i] = ofEntity.get(new EventKey(event));
             }
             if (outcomes[i] == null) {
-                resent.add(event.entity());
+                // The entity's later events MUST follow this one again, even if another call delivers them.
+                kept.remove(key);
                 unsent.add(event);
             }
         }

@@ -77,14 +77,45 @@ class AcknowledgedResendTest {
         assertThat(sent).containsExactly("a1/1", "a2/1", "a2/1");
     }
 
+    @Test
+    void an_acknowledged_event_is_sent_again_after_a_separate_call_repeated_its_predecessor() {
+        target = name -> sent.size() == 2 ? Outcome.retry(Duration.ZERO) : Outcome.applied();
+        Projection failsBatches = new Projection() {
+            @Override
+            public Outcome apply(Event event) throws Exception {
+                return sink.apply(event);
+            }
+
+            @Override
+            public List<Outcome> apply(List<Event> batch) throws Exception {
+                if (batch.size() == 1) {
+                    return sink.apply(batch);
+                }
+                if (sent.isEmpty()) {
+                    sink.apply(batch);
+                }
+                throw new IllegalStateException("the batch failed");
+            }
+        };
+
+        run(failsBatches, record(0, 1, 1), record(1, 2, 1), record(2, 1, 2));
+
+        assertThat(sent).filteredOn(name -> name.startsWith("a1/")).endsWith("a1/2");
+    }
+
     private ListedStore run(LogRecord... records) {
+        return run(sink, records);
+    }
+
+    private static ListedStore run(Projection projection, LogRecord... records) {
         Settings settings = Settings.defaults();
         CursorWorkerFixture fixture = new CursorWorkerFixture(settings);
         fixture.store.log.records.addAll(List.of(records));
         FanoutListener listener = new FanoutListener() {};
         Backoff backoff = new Backoff(fixture.platform, Duration.ofSeconds(1), Duration.ofSeconds(5));
         WorkerRunner[] runner = new WorkerRunner[1];
-        CursorWorker<Object> worker = fixture.worker(settings, Duration.ZERO, sink, listener, () -> runner[0].signal());
+        CursorWorker<Object> worker =
+                fixture.worker(settings, Duration.ZERO, projection, listener, () -> runner[0].signal());
         runner[0] = new WorkerRunner(
                 fixture.platform, worker, new DatabaseOutageTracker(fixture.platform, backoff, listener));
         fixture.logCache.add(worker);
