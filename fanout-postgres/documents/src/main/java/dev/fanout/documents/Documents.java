@@ -26,12 +26,14 @@ import dev.fanout.jdbc.internal.OutsideTransactionConnectionSource;
 import dev.fanout.postgres.SqlFailedException;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Savepoint;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -408,15 +410,25 @@ public final class Documents {
      */
     public String triggerSql(DataSource dataSource) {
         definition.requireComplete();
-        try (Connection tx = new OutsideTransactionConnectionSource(dataSource).borrowForApplication()) {
-            tx.setAutoCommit(false);
-            try {
-                return new DefinitionAnalyzer(definition, new Sql(definition.schema), tx)
-                        .analyze().triggers().stream()
-                                .map(TriggerScript::script)
-                                .collect(Collectors.joining("\n"));
-            } finally {
-                tx.rollback();
+        try {
+            Optional<Connection> own = new OutsideTransactionConnectionSource(dataSource).tryBorrowForApplication();
+            try (Connection tx = own.isPresent() ? own.get() : dataSource.getConnection()) {
+                tx.setAutoCommit(false);
+                // A migration may offer only its own connection, whose transaction must continue.
+                Savepoint before = own.isPresent() ? null : tx.setSavepoint();
+                try {
+                    return new DefinitionAnalyzer(definition, new Sql(definition.schema), tx)
+                            .analyze().triggers().stream()
+                                    .map(TriggerScript::script)
+                                    .collect(Collectors.joining("\n"));
+                } finally {
+                    if (before == null) {
+                        tx.rollback();
+                    } else {
+                        tx.rollback(before);
+                        tx.releaseSavepoint(before);
+                    }
+                }
             }
         } catch (SQLException e) {
             throw new SqlFailedException("reading the tables of documents " + name(), e);

@@ -12,6 +12,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import javax.sql.DataSource;
@@ -61,6 +62,15 @@ public final class OutsideTransactionConnectionSource {
      */
     public Connection borrowForApplication() throws SQLException {
         return borrow(exclusive || !inSpringTransaction());
+    }
+
+    /** Like {@link #borrowForApplication}, but returns nothing if the only connection is inside a transaction. */
+    public Optional<Connection> tryBorrowForApplication() throws SQLException {
+        try {
+            return Optional.of(borrowForApplication());
+        } catch (FanoutException refused) {
+            return Optional.empty();
+        }
     }
 
     /** If {@code trustIdle}, an idle connection of a pool with {@code autoCommit=false} counts as free. */
@@ -135,7 +145,7 @@ public final class OutsideTransactionConnectionSource {
             throw new FanoutException("the DataSource (" + pool.getClass().getName()
                     + ") returns only a connection that is inside a transaction of the application, and fanout will not"
                     + " commit or roll back that transaction: make this call outside the transaction, or give"
-                    + " PostgresStore a connection pool");
+                    + " fanout a connection pool");
         }
         connection.commit();
     }

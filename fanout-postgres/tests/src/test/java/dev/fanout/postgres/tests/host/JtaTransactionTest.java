@@ -54,6 +54,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.jta.JtaTransactionManager;
@@ -257,6 +258,23 @@ class JtaTransactionTest {
                     readProducts(aware);
                     assertThat(notes()).isEmpty();
                 });
+        assertThat(notes()).hasSize(1);
+    }
+
+    @Test
+    void trigger_sql_on_a_migrations_only_connection_keeps_its_transaction() throws Exception {
+        try (Connection migration = database.connect()) {
+            migration.setAutoCommit(false);
+            DataSource single = new SingleConnectionDataSource(migration, true);
+            insertNote(single);
+
+            assertThat(PRODUCTS.triggerSql(single)).isEqualTo(PRODUCTS.triggerSql(pool));
+            Documents invalid = Documents.of("product").query("select absent from product");
+            assertThatThrownBy(() -> invalid.triggerSql(single)).hasMessageContaining("absent");
+
+            assertThat(notes()).isEmpty();
+            migration.commit();
+        }
         assertThat(notes()).hasSize(1);
     }
 
