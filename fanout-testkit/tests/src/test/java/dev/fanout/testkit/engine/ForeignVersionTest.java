@@ -128,6 +128,22 @@ class ForeignVersionTest extends ThreadedScene {
     }
 
     @Test
+    void a_child_that_is_reattached_after_its_leases_were_deleted_raises_no_problem() throws Exception {
+        deliver(3, c -> c.selfGated(cache)).close();
+        Fanout<MemoryTransaction> fanout = keep(builder()
+                .child("cache", c -> c.of("assets").fromBeginning().selfGated(cache))
+                .build());
+        fanout.children().detach("cache");
+        try (var store = database.connect()) {
+            store.attachments().sweep(100);
+        }
+        fanout.children().attach("cache");
+        fanout.start();
+        awaitDrained(fanout);
+        assertThat(reported(fanout)).isEmpty();
+    }
+
+    @Test
     void a_later_version_from_another_child_raises_no_problem() throws Exception {
         deliver(3, c -> c.selfGated(cache));
         Fanout<MemoryTransaction> second = keep(builder()
