@@ -26,7 +26,12 @@ final class Problems {
         }
         List<Problem> problems = snapshot.problemsOf(child.name());
         if (!problems.isEmpty()) {
-            return badge(problems.get(0));
+            Badge worst = badge(problems.get(0));
+            boolean hidesPause = problems.get(0).severity() == Status.Severity.ERROR
+                    && problems.stream()
+                            .skip(1)
+                            .anyMatch(problem -> problem.kind().equals("paused"));
+            return hidesPause ? Badge.bad(worst.label() + ", paused") : worst;
         }
         return child.isNewGeneration() ? Badge.info("Rebuilding") : Badge.of(child.lagState());
     }
