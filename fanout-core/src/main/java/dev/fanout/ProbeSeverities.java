@@ -15,7 +15,8 @@ final class ProbeSeverities {
             "ignored_tenant",
             "filter_rollout",
             "timer_refused",
-            "document_child");
+            "document_child",
+            "foreign_version");
     private static final Set<String> REPORTED_ERRORS = Set.of("audit_failing", "audit_stopped", "audit_overdue");
     private static final Set<String> FOUND_WARNINGS = Set.of(
             "lost_records",

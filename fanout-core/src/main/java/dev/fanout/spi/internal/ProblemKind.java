@@ -91,7 +91,7 @@ public enum ProblemKind {
             "The store was emptied, recreated or replaced.",
             "Rebuild the child. Repeat a rebuild that was running."),
     FOREIGN_VERSION(
-            Rule.ERROR,
+            Rule.ERROR_BUT_HEALTHY,
             "The store holds versions that this database did not issue, and ignores events up to them.",
             "Check that nothing else feeds the store, then run `fanout rebuild CHILD`."),
     STORE_UNCHECKED(

@@ -4,6 +4,7 @@ package dev.fanout.testkit.simulation;
 import dev.fanout.Status;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.ProblemKind;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.Objects;
@@ -174,7 +175,9 @@ public final class Simulation {
     private static boolean isHealthy(Node node) {
         try {
             Status status = node.fanout().status();
-            return status.isDrained() && status.isHealthy();
+            return status.isDrained()
+                    && status.isHealthy()
+                    && status.problems().stream().noneMatch(ProblemKind.FOREIGN_VERSION::is);
         } catch (StoreUnavailableException notOpenYet) {
             return false;
         }

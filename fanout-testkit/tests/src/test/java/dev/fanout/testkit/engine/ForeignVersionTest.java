@@ -87,7 +87,8 @@ class ForeignVersionTest extends ThreadedScene {
                 .build());
         fanout.start();
         assertThat(reported(fanout)).containsExactly("cache");
-        assertThat(fanout.status().isHealthy()).isFalse();
+        assertThat(fanout.inspect().worstSeverity(fanout.status())).contains(Status.Severity.ERROR);
+        assertThat(fanout.status().isHealthy()).as("an upgrade fails no probe").isTrue();
 
         if (blueGreen) {
             fanout.rebuilds().start("cache", Rebuilds.Option.BESIDE);

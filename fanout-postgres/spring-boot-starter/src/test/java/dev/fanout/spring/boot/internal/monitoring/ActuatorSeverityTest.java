@@ -27,6 +27,7 @@ class ActuatorSeverityTest {
             "filter_rollout",
             "timer_refused",
             "document_child",
+            "foreign_version",
             "audit_failing",
             "audit_stopped",
             "audit_overdue");
