@@ -13,7 +13,15 @@ public enum FailureKind {
     OUTAGE,
     /** The cause chain contains a {@link CodecException}, so a retry cannot help. */
     UNDECODABLE,
-    /** The cause chain contains a network error, a timeout or a wrapped {@link OutageException}. */
+    /**
+     * The cause chain contains a network error, a timeout or a wrapped {@link OutageException}.
+     *
+     * <p>These count as a network error or timeout: an SQLState that starts with {@code 08}, {@code 53} or {@code 57P}, a
+     * plain {@link IOException}, and a class or superclass whose name contains {@code Connect}, {@code Socket},
+     * {@code Timeout}, {@code TimedOut}, {@code Unavailable}, {@code Unreachable}, {@code UnknownHost},
+     * {@code ClosedChannel}, {@code EOF}, {@code SSL}, {@code SQLTransient}, {@code SQLRecoverable} or
+     * {@code ResourceFailure}.
+     */
     LIKELY_OUTAGE,
     /** Any other exception. Only the success of other events shows that the event is at fault. */
     UNSPECIFIC;

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Claims and settles queued items on behalf of consumers. Each call is its own transaction, so no lock is held while a
- * consumer processes an item. docs/queues.md describes the protocol.
+ * consumer processes an item. {@code PostgresClaims} describes the protocol.
  * <p>A claim leases an item. The consumer owns the item until it settles it or another claim finds the lease expired.
  * After that, every call with the old claim reports it as lost.
  */

@@ -25,9 +25,7 @@ class HistoryTest {
 
     @Test
     void the_example_reads_every_page(TestDatabase database) throws Exception {
-        // snippet: history-retention
         Settings settings = Settings.defaults().historyRetention(Duration.ofDays(90));
-        // end
         try (var fanout = Fanout.builder(PostgresStore.of(database.pool(2)))
                 .settings(settings)
                 .build()) {

@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the in-flight and held items of instance queues. Implements the protocol of docs/queues.md without its floors,
- * which only let PostgreSQL skip dead rows.
+ * Tracks the in-flight and held items of instance queues. Implements the protocol of {@code PostgresClaims} without
+ * its floors, which only let PostgreSQL skip dead rows.
  */
 final class ClaimTable {
 

@@ -104,7 +104,6 @@ class KafkaProjectionRunnerTest {
             this.kafka = kafka;
         }
 
-        // snippet: kafka-runner-bean
         @Bean(initMethod = "start") // Spring also calls close()
         KafkaProjectionRunner searchRunner(Projection search) {
             return KafkaProjectionRunner.builder(kafka, "search")
@@ -112,7 +111,6 @@ class KafkaProjectionRunnerTest {
                     .selfGated(search)
                     .build();
         }
-        // end
     }
 
     @Test

@@ -35,6 +35,18 @@ import java.util.stream.IntStream;
  * Claims and acknowledges queue items, each in one round trip. Acknowledgements commit synchronously. Bulk claims
  * commit asynchronously: if a server crash loses one, its items are only delivered again.
  *
+ * <p>The claim protocol:
+ *
+ * <ol>
+ *   <li>Each instance has one live row in {@code queue_flight}. A claim locks and replaces it, and skips instances that
+ *       are locked.
+ *   <li>That row holds a floor below which no item waits, so a FIFO claim reads only the items that it returns.
+ *   <li>Enqueueing locks the instance before it numbers items, so the floor cannot pass an item that commits late.
+ *   <li>An acknowledgement deletes items by key. Of two concurrent ones, only one finds the row.
+ *   <li>Items that are retried, extended or waiting behind such an item move to {@code queue_held}, where the attempt
+ *       number identifies the holder.
+ * </ol>
+ *
  * <p>Leases are renewed on a dedicated connection, opened at the first renewal, so that a running handler keeps its
  * item while the pool is exhausted. If no such connection can be opened, renewal uses the pool.
  */
