@@ -64,6 +64,10 @@
         <bench.form>quick</bench.form>
         <bench.only>all</bench.only>
         <bench.audit.sizes/>
+        <bench.consumers.counts/>
+        <bench.consumers.parts/>
+        <bench.consumers.contenders/>
+        <bench.consumers.rounds/>
         <bench.delayed/>
         <bench.documents/>
       </properties>
@@ -89,6 +93,10 @@
                 <argument>-Dorg.slf4j.simpleLogger.defaultLogLevel=warn</argument>
                 <argument>-Dbench.peers=${bench.peers}</argument>
                 <argument>-Dbench.audit.sizes=${bench.audit.sizes}</argument>
+                <argument>-Dbench.consumers.counts=${bench.consumers.counts}</argument>
+                <argument>-Dbench.consumers.parts=${bench.consumers.parts}</argument>
+                <argument>-Dbench.consumers.contenders=${bench.consumers.contenders}</argument>
+                <argument>-Dbench.consumers.rounds=${bench.consumers.rounds}</argument>
                 <argument>-Dbench.delayed=${bench.delayed}</argument>
                 <argument>-Dbench.documents=${bench.documents}</argument>
                 <argument>-classpath</argument>

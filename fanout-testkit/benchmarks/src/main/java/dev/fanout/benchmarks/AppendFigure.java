@@ -2,6 +2,7 @@
 package dev.fanout.benchmarks;
 
 import static dev.fanout.benchmarks.Ways.FANOUT;
+import static dev.fanout.benchmarks.Ways.FANOUT_LINGERING;
 import static dev.fanout.benchmarks.Ways.LOOP_BY_HAND;
 import static dev.fanout.benchmarks.Ways.ROWS_BY_HAND;
 
@@ -10,12 +11,14 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 
 /** Appends per second flat out, with the consumer running, beside the same rows by hand with none. */
 final class AppendFigure implements Figure {
 
-    private static final int SOME = 8;
+    static final int SOME = 8;
 
     /** On two cores, the JIT compiler can use a fifth of the machine for half a minute. */
     private static final int WARM_UP_FACTOR = 8;
@@ -27,7 +30,7 @@ final class AppendFigure implements Figure {
 
     @Override
     public void measure(Bench bench) throws SQLException {
-        warmUp(bench);
+        warmUp(bench, bench.withPeers(ROWS_BY_HAND, LOOP_BY_HAND, FANOUT));
         for (int threads : bench.form().threads()) {
             measure(bench, threads);
         }
@@ -35,22 +38,28 @@ final class AppendFigure implements Figure {
     }
 
     /** A round that is not counted: the first would have its code compiled while it is measured. */
-    private static void warmUp(Bench bench) throws SQLException {
-        for (Contender way : bench.withPeers(ROWS_BY_HAND, LOOP_BY_HAND, FANOUT)) {
-            rate(bench, way, SOME, bench.form().comparison().measured().multipliedBy(WARM_UP_FACTOR));
+    static void warmUp(Bench bench, List<Contender> contenders) throws SQLException {
+        for (Contender way : contenders) {
+            if (bench.needsWarmUp(way == FANOUT_LINGERING ? FANOUT : way)) {
+                run(bench, way, 1, SOME, bench.form().comparison().measured().multipliedBy(WARM_UP_FACTOR));
+            }
         }
     }
 
-    private static void measure(Bench bench, int threads) throws SQLException {
-        Rounds<Contender> rates = new Rounds<>();
+    private void measure(Bench bench, int threads) throws SQLException {
         Form.Comparison comparison = bench.form().comparison();
         int rounds = threads == SOME ? comparison.appendRounds() : comparison.rounds();
-        for (int round = 0; round < rounds; round++) {
-            for (Contender way : Bench.inTurn(round, bench.withPeers(ROWS_BY_HAND, LOOP_BY_HAND, FANOUT))) {
-                rates.add(way, rate(bench, way, threads, comparison.measured()));
-            }
-        }
+        List<Contender> contenders = threads == SOME
+                ? bench.withPeers(ROWS_BY_HAND, LOOP_BY_HAND, FANOUT, FANOUT_LINGERING)
+                : bench.withPeers(ROWS_BY_HAND, LOOP_BY_HAND, FANOUT);
+        Results results =
+                Results.alternate(rounds, contenders, way -> run(bench, way, 1, threads, comparison.measured()));
+        Rounds<Contender> rates = results.of(Metric.APPEND);
         Figures figures = bench.figures();
+        if (threads == SOME) {
+            bench.oneConsumerResults().put(name(), results);
+            figures.add("append.linger." + threads, rates.medianRatio(FANOUT_LINGERING, ROWS_BY_HAND), "x");
+        }
         figures.add("append.ratio." + threads, rates.medianRatio(FANOUT, ROWS_BY_HAND), "x");
         figures.add("append.loop." + threads, rates.medianRatio(LOOP_BY_HAND, ROWS_BY_HAND), "x");
         for (Contender peer : bench.peers()) {
@@ -84,23 +93,36 @@ final class AppendFigure implements Figure {
         bench.figures().add("append.down", Statistics.median(ratios), "x");
     }
 
-    private static double rate(Bench bench, Contender kind, int threads, Duration time) throws SQLException {
-        return bench.fresh(kind, (way, database) -> {
-            way.fill(Payloads.ENTITIES);
+    static Map<Metric, Double> run(Bench bench, Contender kind, int consumers, int threads, Duration time)
+            throws SQLException {
+        return bench.fresh(kind, consumers, (way, database) -> {
+            int first = kind.limit(Payloads.ENTITIES, consumers);
+            way.fill(first);
             if (kind == ROWS_BY_HAND) {
-                return rate(bench, way, threads, time);
+                return rates(bench, way, threads, time, () -> 0);
             }
             try (Delivery delivery = way.deliver((entity, version) -> {})) {
-                Bench.await("the first events", () -> delivery.acknowledged() >= Payloads.ENTITIES);
-                return rate(bench, way, threads, time);
+                Bench.await("the first events", () -> delivery.acknowledged() >= first);
+                return rates(bench, way, threads, time, () -> delivery.acknowledged() - first);
             }
         });
     }
 
-    private static double rate(Bench bench, Way way, int threads, Duration time) throws SQLException {
+    private static Map<Metric, Double> rates(Bench bench, Way way, int threads, Duration time, LongSupplier delivered)
+            throws SQLException {
         try (Load load = Load.start(way, threads)) {
             Bench.pause(bench.form().comparison().warmUp());
-            return Load.rate(load::committed, time);
+            long before = delivered.getAsLong();
+            long begun = System.nanoTime();
+            double appends = Load.rate(load::committed, time);
+            long after = delivered.getAsLong();
+            return Map.of(
+                    Metric.APPEND,
+                    appends,
+                    Metric.DELIVERED,
+                    (after - before) * 1e9 / (System.nanoTime() - begun),
+                    Metric.BACKLOG,
+                    (double) Math.max(0, load.committed() - after));
         }
     }
 }

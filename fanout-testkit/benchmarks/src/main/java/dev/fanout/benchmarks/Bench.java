@@ -15,8 +15,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -33,10 +35,14 @@ final class Bench implements AutoCloseable {
         R on(Way way, TestDatabase database) throws SQLException;
     }
 
+    private record Setup(Contender contender, int consumers) {}
+
     private final EmbeddedPostgres server;
     private final Form form;
     private final Figures figures;
-    private final Map<Contender, DatabaseTemplate> templates = new HashMap<>();
+    private final Map<Setup, DatabaseTemplate> templates = new HashMap<>();
+    private final Map<String, Results> oneConsumerResults = new HashMap<>();
+    private final Set<Contender> warmedUp = new HashSet<>();
     private final List<Contender> peers;
     private final DatabaseTemplate migrated;
 
@@ -62,8 +68,11 @@ final class Bench implements AutoCloseable {
                 .set("pg_stat_statements.track", "none");
         List<Contender> peers = Peers.load();
         if (!peers.isEmpty()) {
-            // Debezium reads the WAL. All contenders of a run share the setting.
-            server.set("wal_level", "logical");
+            // Debezium reads the WAL. All contenders of a run share the settings.
+            server.set("wal_level", "logical")
+                    .set("max_replication_slots", "64")
+                    .set("max_wal_senders", "64")
+                    .set("max_connections", "300");
         }
         return new Bench(form.durable() ? server.durable().start() : server.start(), form, figures, peers);
     }
@@ -96,19 +105,39 @@ final class Bench implements AutoCloseable {
         return peers;
     }
 
+    /** Returns the results that the group {@code consumers} can reuse, by the name of the group that measured them. */
+    Map<String, Results> oneConsumerResults() {
+        return oneConsumerResults;
+    }
+
+    /** Returns true on the first call for a contender. */
+    boolean needsWarmUp(Contender contender) {
+        return warmedUp.add(contender);
+    }
+
+    static Duration jvmCpu() {
+        return ProcessHandle.current().info().totalCpuDuration().orElseThrow();
+    }
+
     double serverCpuMillis() {
         return ServerCpu.millis(server.pid());
     }
 
     /** Does work on a fresh database that nothing else touches. */
     <R> R fresh(Contender kind, Work<R> work) throws SQLException {
-        return copy(templates.computeIfAbsent(kind, way -> backlog(way, 0)), kind, work);
+        return fresh(kind, 1, work);
+    }
+
+    <R> R fresh(Contender kind, int consumers, Work<R> work) throws SQLException {
+        DatabaseTemplate empty =
+                templates.computeIfAbsent(new Setup(kind, consumers), setup -> backlog(kind, consumers, 0));
+        return copy(empty, kind, consumers, work);
     }
 
     /** The same on a copy of a {@link #backlog}. */
-    static <R> R copy(DatabaseTemplate template, Contender kind, Work<R> work) throws SQLException {
+    static <R> R copy(DatabaseTemplate template, Contender kind, int consumers, Work<R> work) throws SQLException {
         try (TestDatabase database = template.newDatabase();
-                Way way = kind.on(Address.of(database))) {
+                Way way = kind.on(Address.of(database), consumers)) {
             return work.on(way, database);
         }
     }
@@ -157,9 +186,9 @@ final class Bench implements AutoCloseable {
     }
 
     /** A database in which so many events wait: appending them takes longer than draining them, and than copying. */
-    DatabaseTemplate backlog(Contender kind, int events) {
+    DatabaseTemplate backlog(Contender kind, int consumers, int events) {
         return server.template(source -> {
-            try (Way way = kind.on(address(source))) {
+            try (Way way = kind.on(address(source), consumers)) {
                 way.fill(events);
             } catch (SQLException e) {
                 throw new IllegalStateException(e);

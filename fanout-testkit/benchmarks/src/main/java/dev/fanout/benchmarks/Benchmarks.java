@@ -16,6 +16,8 @@ public final class Benchmarks {
             new PacedFigure(),
             new LatencyFigure(),
             new DrainFigure(),
+            new ConsumersFigure(),
+            new AwaitFigure(),
             new SustainedFigure(),
             new CapacityFigure(),
             new IdleFigure(),

@@ -13,11 +13,16 @@ final class Connections {
     private Connections() {}
 
     static HikariDataSource pool(Address address) {
+        return pool(address, 1);
+    }
+
+    /** Allows two more connections for each further consumer: one to read and one to acknowledge. */
+    static HikariDataSource pool(Address address, int consumers) {
         HikariConfig config = new HikariConfig();
         config.setJdbcUrl(address.url());
         config.setUsername(address.user());
         config.setPassword(address.password());
-        config.setMaximumPoolSize(MOST);
+        config.setMaximumPoolSize(MOST + 2 * (consumers - 1));
         config.setMinimumIdle(0);
         return new HikariDataSource(config);
     }

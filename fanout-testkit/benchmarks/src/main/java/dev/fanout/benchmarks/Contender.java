@@ -10,5 +10,15 @@ interface Contender {
     String key();
 
     /** Opens the implementation on a database, and creates its tables if they are missing. */
-    Way on(Address address);
+    Way on(Address address, int consumers);
+
+    /** Opens the implementation with one consumer. */
+    default Way on(Address address) {
+        return on(address, 1);
+    }
+
+    /** Returns the size of a backlog or warm-up. A contender reduces it if it would take minutes. */
+    default int limit(int events, int consumers) {
+        return events;
+    }
 }

@@ -12,6 +12,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -33,22 +34,16 @@ final class DrainFigure implements Figure {
         snapshot(bench);
     }
 
-    private static void compare(Bench bench) throws SQLException {
-        Rounds<Contender> rates = new Rounds<>();
-        try (Backlog loop = Backlog.of(bench, LOOP_BY_HAND, bench.form().drain());
-                Backlog fanout = Backlog.of(bench, FANOUT, bench.form().drain())) {
-            Map<Contender, Backlog> backlogs = Map.of(LOOP_BY_HAND, loop, FANOUT, fanout);
+    private void compare(Bench bench) throws SQLException {
+        List<Contender> contenders = bench.withPeers(LOOP_BY_HAND, FANOUT);
+        Results results;
+        try (Drains drains = new Drains(bench, 1)) {
             // The first round is not counted: the JVM is still compiling the code.
-            for (int round = -1; round < bench.form().comparison().rounds(); round++) {
-                for (Contender contender : Bench.inTurn(round, bench.withPeers(LOOP_BY_HAND, FANOUT))) {
-                    Backlog backlog = backlogs.get(contender);
-                    double rate = backlog == null ? drainPeer(bench, contender) : backlog.drain(false);
-                    if (round >= 0) {
-                        rates.add(contender, rate);
-                    }
-                }
-            }
+            Results.alternate(1, contenders, drains);
+            results = Results.alternate(bench.form().comparison().rounds(), contenders, drains);
         }
+        bench.oneConsumerResults().put(name(), results);
+        Rounds<Contender> rates = results.of(Metric.DRAIN);
         Figures figures = bench.figures();
         figures.add("drain.ratio", rates.medianRatio(FANOUT, LOOP_BY_HAND), "x");
         figures.add("drain.events", rates.median(FANOUT), "events/s");
@@ -59,13 +54,41 @@ final class DrainFigure implements Figure {
                 .ifPresent(fastest -> figures.add("drain.ratio.fastest", rates.medianRatio(FANOUT, fastest), "x"));
     }
 
-    /** A replication slot is not copied with a database, so each round fills its own backlog. */
-    private static double drainPeer(Bench bench, Contender peer) throws SQLException {
-        return bench.fresh(peer, (way, database) -> {
-            way.fill(bench.form().drain());
-            settle(database);
-            return rate(way, bench.form().drain());
-        });
+    /** Drains a backlog with any contender, and keeps the backlogs that later rounds can copy. */
+    static final class Drains implements Results.Trial, AutoCloseable {
+
+        private final Bench bench;
+        private final int consumers;
+        private final Map<Contender, Backlog> backlogs = new HashMap<>();
+
+        Drains(Bench bench, int consumers) {
+            this.bench = bench;
+            this.consumers = consumers;
+        }
+
+        @Override
+        public Map<Metric, Double> run(Contender contender) throws SQLException {
+            int events = contender.limit(bench.form().drain(), consumers);
+            double rate = bench.peers().contains(contender)
+                    ? drainPeer(contender, events)
+                    : backlogs.computeIfAbsent(contender, kind -> Backlog.of(bench, kind, consumers, events))
+                            .drain(false);
+            return Map.of(Metric.DRAIN, rate, Metric.DRAINED, (double) events);
+        }
+
+        /** A replication slot is not copied with a database, so each round fills its own backlog. */
+        private double drainPeer(Contender peer, int events) throws SQLException {
+            return bench.fresh(peer, consumers, (way, database) -> {
+                way.fill(events);
+                settle(database);
+                return rate(way, events);
+            });
+        }
+
+        @Override
+        public void close() {
+            backlogs.values().forEach(Backlog::close);
+        }
     }
 
     private static void flatness(Bench bench) throws SQLException {
@@ -81,7 +104,7 @@ final class DrainFigure implements Figure {
         int rounds =
                 events < 100_000 ? bench.form().drainRounds() : bench.form().snapshotRounds();
         List<Double> rates = new ArrayList<>();
-        try (Backlog backlog = Backlog.of(bench, FANOUT, events)) {
+        try (Backlog backlog = Backlog.of(bench, FANOUT, 1, events)) {
             for (int round = 0; round < rounds; round++) {
                 rates.add(backlog.drain(false));
             }
@@ -93,7 +116,7 @@ final class DrainFigure implements Figure {
 
     private static void snapshot(Bench bench) throws SQLException {
         List<Double> ratios = new ArrayList<>();
-        try (Backlog backlog = Backlog.of(bench, FANOUT, bench.form().snapshot())) {
+        try (Backlog backlog = Backlog.of(bench, FANOUT, 1, bench.form().snapshot())) {
             for (int round = 0; round < bench.form().snapshotRounds(); round++) {
                 double without = backlog.drain(false);
                 ratios.add(backlog.drain(true) / without);
@@ -104,15 +127,16 @@ final class DrainFigure implements Figure {
     }
 
     /** Filled once; each drain has a copy of its own. */
-    private record Backlog(Contender kind, int events, DatabaseTemplate template) implements AutoCloseable {
+    private record Backlog(Contender kind, int consumers, int events, DatabaseTemplate template)
+            implements AutoCloseable {
 
-        static Backlog of(Bench bench, Contender kind, int events) {
-            return new Backlog(kind, events, bench.backlog(kind, events));
+        static Backlog of(Bench bench, Contender kind, int consumers, int events) {
+            return new Backlog(kind, consumers, events, bench.backlog(kind, consumers, events));
         }
 
         /** Returns events a second, with a transaction held open or without. */
         double drain(boolean held) throws SQLException {
-            return Bench.copy(template, kind, (way, database) -> {
+            return Bench.copy(template, kind, consumers, (way, database) -> {
                 settle(database);
                 try (Connection holder = database.connect()) {
                     if (held) {

@@ -3,18 +3,28 @@ package dev.fanout.benchmarks;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Append;
+import dev.fanout.Appended;
+import dev.fanout.Applied;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
+import dev.fanout.FanoutBuilder;
 import dev.fanout.FanoutListener;
 import dev.fanout.Outcome;
+import dev.fanout.Settings;
 import dev.fanout.benchmarks.Ways.Address;
 import dev.fanout.postgres.PostgresStore;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The library with one stream of one partition and one plain child, all settings at their defaults. */
+/** The library with one stream of one partition and a plain child for each consumer. */
 final class FanoutWay implements Way {
+
+    static final Settings LINGERING = Settings.defaults().relayLinger(Duration.ofMillis(50));
 
     private static final Handler NOBODY = (entity, version) -> {};
 
@@ -24,18 +34,27 @@ final class FanoutWay implements Way {
     private final Counts counts = new Counts();
     private volatile Handler handler = NOBODY;
 
-    FanoutWay(Address address, boolean signalled) {
-        this.pool = Connections.pool(address);
+    FanoutWay(Address address, int consumers, Settings settings, boolean signalled) {
+        this.pool = Connections.pool(address, consumers);
         this.signalled = signalled;
         ApplicationTable.create(pool);
-        this.fanout = Fanout.builder(PostgresStore.of(pool)).stream("things", s -> s.entities(ENTITY_TYPE))
-                .child("counter", c -> c.of("things").projection(this::apply))
-                .listener(counts)
-                .build();
+        FanoutBuilder<Connection> builder = Fanout.builder(PostgresStore.of(pool)).stream(
+                        "things", s -> s.entities(ENTITY_TYPE))
+                .settings(settings)
+                .listener(counts);
+        for (int consumer = 0; consumer < consumers; consumer++) {
+            builder.child(child(consumer), c -> c.of("things").projection(this::apply));
+            counts.delivered.put(child(consumer), new AtomicLong());
+        }
+        this.fanout = builder.build();
+    }
+
+    private static String child(int consumer) {
+        return "counter" + consumer;
     }
 
     @Override
-    public Appender appender() throws SQLException {
+    public FanoutAppender appender() throws SQLException {
         Connection connection = pool.getConnection();
         connection.setAutoCommit(false);
         return new FanoutAppender(fanout, connection, signalled);
@@ -78,15 +97,29 @@ final class FanoutWay implements Way {
 
         @Override
         public long append(String entity, String payload) throws SQLException {
+            return commit(entity, payload).version();
+        }
+
+        /** Appends an event, and returns the milliseconds from its commit to the return of {@code awaitApplied}. */
+        double appendAndAwait(String entity) throws SQLException {
+            Appended appended = commit(entity, Payloads.document());
+            long committed = System.nanoTime();
+            Applied result = fanout.awaitApplied(child(0), appended, Duration.ofMinutes(1));
+            if (result != Applied.APPLIED) {
+                throw new IllegalStateException("awaitApplied returned " + result);
+            }
+            return (System.nanoTime() - committed) / 1e6;
+        }
+
+        private Appended commit(String entity, String payload) throws SQLException {
             ApplicationTable.update(connection, entity);
-            long version = fanout.append(
-                            connection, Append.to(ENTITY_TYPE, entity).eventJson(EVENT_TYPE, payload))
-                    .version();
+            Appended appended =
+                    fanout.append(connection, Append.to(ENTITY_TYPE, entity).eventJson(EVENT_TYPE, payload));
             connection.commit();
             if (signalled) {
                 fanout.committed();
             }
-            return version;
+            return appended;
         }
 
         @Override
@@ -99,7 +132,10 @@ final class FanoutWay implements Way {
 
         @Override
         public long acknowledged() {
-            return counts.delivered.get();
+            return counts.delivered.values().stream()
+                    .mapToLong(AtomicLong::get)
+                    .min()
+                    .orElseThrow();
         }
 
         @Override
@@ -116,12 +152,12 @@ final class FanoutWay implements Way {
     /** Counts what has been delivered and its cursor durably advanced. */
     private static final class Counts implements FanoutListener {
 
-        private final AtomicLong delivered = new AtomicLong();
+        private final Map<String, AtomicLong> delivered = new HashMap<>();
         private final AtomicLong laneTakenAt = new AtomicLong();
 
         @Override
         public void delivered(String child, int partition, long applied, long gated, long skipped, long filtered) {
-            delivered.addAndGet(applied + gated + skipped);
+            Objects.requireNonNull(delivered.get(child)).addAndGet(applied + gated + skipped);
         }
 
         @Override

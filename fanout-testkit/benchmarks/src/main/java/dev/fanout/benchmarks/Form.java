@@ -59,9 +59,16 @@ record Form(
      * @param measured how long appends at full speed are counted in a round
      * @param paced how long events arrive in a round at the lower of the fixed rates
      * @param writerRounds the rounds of the group {@code writer}
+     * @param consumers the numbers of consumers in the group {@code consumers}
      */
     record Comparison(
-            int rounds, int appendRounds, Duration warmUp, Duration measured, Duration paced, int writerRounds) {}
+            int rounds,
+            int appendRounds,
+            Duration warmUp,
+            Duration measured,
+            Duration paced,
+            int writerRounds,
+            List<Integer> consumers) {}
 
     /**
      * How much is done with children.
@@ -127,7 +134,14 @@ record Form(
                 3,
                 Duration.ofSeconds(1),
                 Duration.ofSeconds(2),
-                new Comparison(3, 5, Duration.ofSeconds(1), Duration.ofSeconds(2), Duration.ofSeconds(5), 25),
+                new Comparison(
+                        3,
+                        5,
+                        Duration.ofSeconds(1),
+                        Duration.ofSeconds(2),
+                        Duration.ofSeconds(5),
+                        25,
+                        List.of(1, 8, 32)),
                 List.of(1, 8, 32),
                 50,
                 100,
@@ -151,7 +165,14 @@ record Form(
                 7,
                 Duration.ofSeconds(2),
                 Duration.ofSeconds(10),
-                new Comparison(7, 7, Duration.ofSeconds(2), Duration.ofSeconds(10), Duration.ofSeconds(60), 201),
+                new Comparison(
+                        7,
+                        7,
+                        Duration.ofSeconds(2),
+                        Duration.ofSeconds(10),
+                        Duration.ofSeconds(60),
+                        201,
+                        List.of(1, 8, 32)),
                 List.of(1, 8, 32),
                 500,
                 2_000,
@@ -175,7 +196,8 @@ record Form(
                 1,
                 Duration.ofMillis(50),
                 Duration.ofMillis(200),
-                new Comparison(1, 1, Duration.ofMillis(50), Duration.ofMillis(200), Duration.ofMillis(600), 1),
+                new Comparison(
+                        1, 1, Duration.ofMillis(50), Duration.ofMillis(30), Duration.ofMillis(100), 1, List.of(2)),
                 List.of(1, 2),
                 5,
                 10,

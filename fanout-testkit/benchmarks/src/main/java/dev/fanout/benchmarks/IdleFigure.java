@@ -33,15 +33,11 @@ final class IdleFigure implements Figure {
     private static void reportCpu(Bench bench) {
         Duration time = bench.form().idle();
         double server = bench.serverCpuMillis();
-        Duration jvm = jvmCpu();
+        Duration jvm = Bench.jvmCpu();
         Bench.pause(time);
-        double jvmMillis = (double) jvmCpu().minus(jvm).toMillis();
+        double jvmMillis = (double) Bench.jvmCpu().minus(jvm).toMillis();
         bench.figures().add("idle.cpu.server", 100 * (bench.serverCpuMillis() - server) / time.toMillis(), "%");
         bench.figures().add("idle.cpu.jvm", 100 * jvmMillis / time.toMillis(), "%");
-    }
-
-    private static Duration jvmCpu() {
-        return ProcessHandle.current().info().totalCpuDuration().orElseThrow();
     }
 
     private static boolean report(Bench bench, TestDatabase database) {

@@ -2,6 +2,7 @@
 package dev.fanout.benchmarks;
 
 import static dev.fanout.benchmarks.Ways.FANOUT;
+import static dev.fanout.benchmarks.Ways.FANOUT_LINGERING;
 import static dev.fanout.benchmarks.Ways.FANOUT_UNSIGNALLED;
 import static dev.fanout.benchmarks.Ways.LOOP_BY_HAND;
 import static dev.fanout.benchmarks.Ways.ROWS_BY_HAND;
@@ -17,7 +18,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Measures server CPU time, latency and statements per event at the rates of an ordinary service. One thread appends at
@@ -26,9 +26,10 @@ import java.util.concurrent.ConcurrentHashMap;
 final class PacedFigure implements Figure {
 
     private static final int LOW_RATE = 50;
-    private static final int HIGH_RATE = 400;
+    static final int HIGH_RATE = 400;
 
-    private record Result(double cpuMillis, double p50, double p99) {}
+    /** An appender that cannot keep the pace stops this long after its time has ended. */
+    private static final Duration OVERTIME = Duration.ofSeconds(1);
 
     @Override
     public String name() {
@@ -38,27 +39,25 @@ final class PacedFigure implements Figure {
     @Override
     public void measure(Bench bench) throws SQLException {
         Duration time = bench.form().comparison().paced();
-        compare(bench, bench.withPeers(ROWS_BY_HAND, LOOP_BY_HAND, FANOUT), HIGH_RATE, time.dividedBy(2));
+        Results high = compare(
+                bench,
+                bench.withPeers(ROWS_BY_HAND, LOOP_BY_HAND, FANOUT, FANOUT_LINGERING),
+                HIGH_RATE,
+                time.dividedBy(2));
+        bench.oneConsumerResults().put(name(), high);
         compare(bench, bench.withPeers(ROWS_BY_HAND, LOOP_BY_HAND, FANOUT, FANOUT_UNSIGNALLED), LOW_RATE, time);
         countStatements(bench);
     }
 
-    private static void compare(Bench bench, List<Contender> contenders, int rate, Duration time) throws SQLException {
-        Rounds<Contender> cpu = new Rounds<>();
-        Rounds<Contender> p50 = new Rounds<>();
-        Rounds<Contender> p99 = new Rounds<>();
-        for (int round = 0; round < bench.form().comparison().rounds(); round++) {
-            for (Contender contender : Bench.inTurn(round, contenders)) {
-                Result result = run(bench, contender, rate, time);
-                cpu.add(contender, result.cpuMillis());
-                p50.add(contender, result.p50());
-                p99.add(contender, result.p99());
-            }
-        }
+    private static Results compare(Bench bench, List<Contender> contenders, int rate, Duration time)
+            throws SQLException {
+        Results results = Results.alternate(
+                bench.form().comparison().rounds(), contenders, one -> run(bench, one, 1, rate, time));
         List<Contender> delivering = contenders.subList(1, contenders.size());
-        report(bench, "paced." + rate + ".cpu", cpu, contenders);
-        report(bench, "paced." + rate + ".p50", p50, delivering);
-        report(bench, "paced." + rate + ".p99", p99, delivering);
+        report(bench, "paced." + rate + ".cpu", results.of(Metric.SERVER_CPU), contenders);
+        report(bench, "paced." + rate + ".p50", results.of(Metric.P50), delivering);
+        report(bench, "paced." + rate + ".p99", results.of(Metric.P99), delivering);
+        return results;
     }
 
     private static void report(Bench bench, String name, Rounds<Contender> rounds, List<Contender> contenders) {
@@ -66,41 +65,55 @@ final class PacedFigure implements Figure {
         bench.figures().add(name + ".ratio", rounds.medianRatio(FANOUT, LOOP_BY_HAND), "x");
     }
 
-    private static Result run(Bench bench, Contender contender, int rate, Duration time) throws SQLException {
-        Map<String, Long> applied = new ConcurrentHashMap<>();
-        return bench.fresh(contender, (way, database) -> {
+    static Map<Metric, Double> run(Bench bench, Contender contender, int consumers, int rate, Duration time)
+            throws SQLException {
+        Arrivals arrivals = new Arrivals(consumers);
+        int entities = contender.limit(warmUpEntities(bench), consumers);
+        return bench.fresh(contender, consumers, (way, database) -> {
             if (contender == ROWS_BY_HAND) {
                 try (Appender appender = way.appender()) {
-                    warmUp(bench, database, appender);
+                    warmUp(bench, database, appender, entities);
                     double before = bench.serverCpuMillis();
                     int events = append(appender, rate, time).size();
-                    return new Result((bench.serverCpuMillis() - before) / events, Double.NaN, Double.NaN);
+                    return Map.of(Metric.SERVER_CPU, (bench.serverCpuMillis() - before) / events);
                 }
             }
-            try (Delivery delivery =
-                            way.deliver((entity, version) -> applied.put(entity + "/" + version, System.nanoTime()));
+            try (Delivery delivery = way.deliver(arrivals);
                     Appender appender = way.appender()) {
                 Bench.await("a consumer that is ready", () -> delivery.readyAt() != 0);
-                int earlier = warmUp(bench, database, appender);
-                Bench.await("the warm-up", applied::size, earlier);
+                int earlier = warmUp(bench, database, appender, entities);
+                Bench.await("the warm-up", arrivals::completed, earlier);
                 double before = bench.serverCpuMillis();
+                Duration jvmBefore = Bench.jvmCpu();
+                long begun = System.nanoTime();
                 List<Commit> commits = append(appender, rate, time);
-                Bench.await("the last event", applied::size, (long) earlier + commits.size());
+                double pace = commits.size() * 1e9 / (System.nanoTime() - begun);
+                Bench.await("the last event", arrivals::completed, (long) earlier + commits.size());
+                double jvm = Bench.jvmCpu().minus(jvmBefore).toNanos() / 1e6;
                 double cpu = bench.serverCpuMillis() - before;
-                double[] latencies = commits.stream()
-                        .mapToDouble(one -> (applied.getOrDefault(one.event(), Long.MAX_VALUE) - one.at()) / 1e6)
-                        .toArray();
-                return new Result(
+                double[] latencies =
+                        commits.stream().mapToDouble(arrivals::latencyMillis).toArray();
+                return Map.of(
+                        Metric.PACE,
+                        pace,
+                        Metric.SERVER_CPU,
                         cpu / commits.size(),
+                        Metric.JVM_CPU,
+                        jvm / commits.size(),
+                        Metric.P50,
                         Statistics.percentile(latencies, 0.50),
+                        Metric.P99,
                         Statistics.percentile(latencies, 0.99));
             }
         });
     }
 
+    static int warmUpEntities(Bench bench) {
+        return Math.min(Payloads.ENTITIES, 20 * bench.form().warmUpSamples());
+    }
+
     /** Appends once to every entity, so that entities exist and statements are prepared. Returns the event count. */
-    private static int warmUp(Bench bench, TestDatabase database, Appender appender) throws SQLException {
-        int entities = Math.min(Payloads.ENTITIES, 20 * bench.form().warmUpSamples());
+    static int warmUp(Bench bench, TestDatabase database, Appender appender, int entities) throws SQLException {
         for (int entity = 0; entity < entities; entity++) {
             appender.append(Payloads.entity(entity), Payloads.document());
         }
@@ -110,7 +123,7 @@ final class PacedFigure implements Figure {
                 + append(appender, LOW_RATE, bench.form().comparison().warmUp()).size();
     }
 
-    private static List<Commit> append(Appender appender, int rate, Duration time) throws SQLException {
+    static List<Commit> append(Appender appender, int rate, Duration time) throws SQLException {
         SplittableRandom random = new SplittableRandom(rate);
         List<Commit> commits = new ArrayList<>();
         long begun = System.nanoTime();
@@ -118,6 +131,9 @@ final class PacedFigure implements Figure {
             Bench.pause(Duration.ofNanos(begun + due - System.nanoTime()));
             String entity = Payloads.entity(random.nextInt(Payloads.ENTITIES));
             commits.add(new Commit(entity, appender.append(entity, Payloads.document()), System.nanoTime()));
+            if (System.nanoTime() - begun > time.plus(OVERTIME).toNanos()) {
+                break;
+            }
         }
         return commits;
     }
@@ -129,7 +145,10 @@ final class PacedFigure implements Figure {
             try (Way way = FANOUT.on(Address.of(database));
                     Delivery delivery = way.deliver((entity, version) -> {});
                     Appender appender = way.appender()) {
-                Bench.await("the warm-up", delivery::acknowledged, warmUp(bench, database, appender));
+                Bench.await(
+                        "the warm-up",
+                        delivery::acknowledged,
+                        warmUp(bench, database, appender, warmUpEntities(bench)));
                 database.execute(Sql.named("reset-statement-counts"));
                 int events = append(
                                 appender, LOW_RATE, bench.form().comparison().paced())

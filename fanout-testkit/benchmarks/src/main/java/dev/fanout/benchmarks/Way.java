@@ -12,7 +12,7 @@ interface Way extends AutoCloseable {
     /** The type of all events. */
     String EVENT_TYPE = "thing.changed";
 
-    /** Takes one event where it is delivered. Called by one thread at a time. */
+    /** Receives each event once per consumer. Consumers call it concurrently. */
     @FunctionalInterface
     interface Handler {
         void handle(String entity, long version);
@@ -28,10 +28,10 @@ interface Way extends AutoCloseable {
         void close() throws SQLException;
     }
 
-    /** A running consumer. */
+    /** The running consumers. */
     interface Delivery extends AutoCloseable {
 
-        /** How many events have been handled and durably acknowledged. */
+        /** How many events have been handled and durably acknowledged by every consumer. */
         long acknowledged();
 
         /** {@link System#nanoTime()} at which it was ready to take its first event, or 0 if it is not yet. */
@@ -47,7 +47,7 @@ interface Way extends AutoCloseable {
     /** Writes events that wait, in committed transactions, as quickly as this way can; no consumer runs meanwhile. */
     void fill(long events) throws SQLException;
 
-    /** Starts the consumer. */
+    /** Starts the consumers. */
     Delivery deliver(Handler handler) throws SQLException;
 
     @Override

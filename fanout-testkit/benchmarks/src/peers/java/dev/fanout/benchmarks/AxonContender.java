@@ -34,7 +34,7 @@ import org.axonframework.spring.messaging.unitofwork.SpringTransactionManager;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 
 /**
- * Measures Axon Framework's embedded event store on JDBC with a pooled streaming event processor.
+ * Measures Axon Framework's embedded event store on JDBC with a pooled streaming event processor per consumer.
  *
  * <p>The event and token tables are Axon's own for PostgreSQL. Jackson serializes, and Spring manages transactions. An
  * append is one unit of work that updates the application's row and publishes a domain event; it loads no aggregate.
@@ -55,20 +55,22 @@ final class AxonContender implements Contender {
     }
 
     @Override
-    public Way on(Address address) {
-        return new AxonWay(address);
+    public Way on(Address address, int consumers) {
+        return new AxonWay(address, consumers);
     }
 
     private static final class AxonWay implements Way {
 
+        private final int consumers;
         private final HikariDataSource pool;
         private final ConnectionProvider connections;
         private final TransactionManager transactions;
         private final EmbeddedEventStore events;
         private final JdbcTokenStore tokens;
 
-        AxonWay(Address address) {
-            this.pool = Connections.pool(address);
+        AxonWay(Address address, int consumers) {
+            this.consumers = consumers;
+            this.pool = Connections.pool(address, consumers);
             this.connections = new SpringDataSourceConnectionProvider(pool);
             this.transactions = new SpringTransactionManager(new DataSourceTransactionManager(pool));
             Serializer serializer = JacksonSerializer.defaultSerializer();
@@ -123,9 +125,7 @@ final class AxonContender implements Contender {
 
         @Override
         public Delivery deliver(Handler handler) {
-            AxonDelivery delivery = new AxonDelivery(this, handler);
-            delivery.start();
-            return delivery;
+            return ConsumerGroup.start(consumers, handler, (consumer, to) -> new AxonDelivery(this, consumer, to));
         }
 
         @Override
@@ -151,21 +151,20 @@ final class AxonContender implements Contender {
         }
     }
 
-    private static final class AxonDelivery implements Way.Delivery {
+    private static final class AxonDelivery implements ConsumerGroup.Member {
 
         private final ScheduledExecutorService coordinator = Executors.newSingleThreadScheduledExecutor();
         private final ScheduledExecutorService worker = Executors.newSingleThreadScheduledExecutor();
         private final AtomicLong acknowledged = new AtomicLong();
-        private final AtomicLong readyAt = new AtomicLong();
         private final PooledStreamingEventProcessor processor;
 
-        AxonDelivery(AxonWay way, Way.Handler handler) {
+        AxonDelivery(AxonWay way, int consumer, Way.Handler handler) {
             EventMessageHandler listener = event -> {
                 handle(event, handler);
                 return true;
             };
             this.processor = PooledStreamingEventProcessor.builder()
-                    .name("counter")
+                    .name("counter" + consumer)
                     .eventHandlerInvoker(SimpleEventHandlerInvoker.builder()
                             .eventHandlers(listener)
                             .build())
@@ -180,24 +179,15 @@ final class AxonContender implements Contender {
                     .build();
         }
 
-        /** Returns once the processor has claimed its segment, so that no figure includes its start-up time. */
-        void start() {
+        @Override
+        public void start() {
             processor.start();
-            Bench.await("Axon's segment", () -> !processor.processingStatus().isEmpty());
-            markReady();
         }
 
         private void handle(EventMessage<?> message, Way.Handler handler) {
-            markReady();
             DomainEventMessage<?> event = (DomainEventMessage<?>) message;
             handler.handle(event.getAggregateIdentifier(), event.getSequenceNumber() + 1);
             CurrentUnitOfWork.get().afterCommit(unit -> acknowledged.incrementAndGet());
-        }
-
-        private void markReady() {
-            if (readyAt.get() == 0) {
-                readyAt.compareAndSet(0, System.nanoTime());
-            }
         }
 
         @Override
@@ -206,8 +196,8 @@ final class AxonContender implements Contender {
         }
 
         @Override
-        public long readyAt() {
-            return readyAt.get();
+        public boolean ready() {
+            return !processor.processingStatus().isEmpty();
         }
 
         @Override

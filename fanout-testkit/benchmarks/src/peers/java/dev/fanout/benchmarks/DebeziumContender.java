@@ -8,13 +8,16 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.UUID;
 
 /**
  * Measures an outbox table that Debezium's embedded engine reads from the WAL with {@code pgoutput}.
  *
  * <p>An append updates the application's row and inserts one outbox row, which is never deleted. The publication
- * contains only the outbox table. {@link DebeziumDelivery} describes the engine's settings.
+ * contains only the outbox table. Each consumer has its own slot and engine.
+ * {@link DebeziumDelivery} describes the engine's settings.
  */
 final class DebeziumContender implements Contender {
 
@@ -26,20 +29,21 @@ final class DebeziumContender implements Contender {
     }
 
     @Override
-    public Way on(Address address) {
-        return new DebeziumWay(address);
+    public Way on(Address address, int consumers) {
+        return new DebeziumWay(address, consumers);
     }
 
     private static final class DebeziumWay implements Way {
 
         private final Address address;
+        private final int consumers;
         private final HikariDataSource pool;
-        private final String slot = "bench_" + UUID.randomUUID().toString().replace("-", "");
-        private boolean slotCreated;
+        private final List<String> slots = new ArrayList<>();
 
-        DebeziumWay(Address address) {
+        DebeziumWay(Address address, int consumers) {
+            this.consumers = consumers;
             this.address = address;
-            this.pool = Connections.pool(address);
+            this.pool = Connections.pool(address, consumers);
             ApplicationTable.create(pool);
             execute("debezium-create-outbox");
         }
@@ -54,7 +58,7 @@ final class DebeziumContender implements Contender {
             if (events == 0) {
                 return;
             }
-            createSlot();
+            createSlots();
             try (OutboxAppender appender = appender()) {
                 for (long left = events; left > 0; left -= Payloads.ENTITIES) {
                     appender.appendToFirst((int) Math.min(left, Payloads.ENTITIES));
@@ -64,35 +68,41 @@ final class DebeziumContender implements Contender {
 
         @Override
         public Delivery deliver(Handler handler) {
-            createSlot();
-            return DebeziumDelivery.start(address, slot, this::slotIsActive, handler);
+            createSlots();
+            return ConsumerGroup.start(consumers, handler, (consumer, to) -> {
+                String slot = slots.get(consumer);
+                return new DebeziumDelivery(address, slot, () -> isActive(slot), to);
+            });
         }
 
         @Override
         public void close() {
             try (pool) {
-                if (slotCreated) {
-                    Bench.await("an inactive replication slot", () -> !slotIsActive());
-                    querySlot("debezium-drop-slot");
+                for (String slot : slots) {
+                    Bench.await("an inactive replication slot", () -> !isActive(slot));
+                    querySlot("debezium-drop-slot", slot);
                 }
             }
         }
 
         /** Runs on first use, because a database that is copied from a template does not inherit its slots. */
-        private void createSlot() {
-            if (!slotCreated) {
+        private void createSlots() {
+            if (slots.isEmpty()) {
                 execute("debezium-create-publication");
-                querySlot("debezium-create-slot");
-                slotCreated = true;
+            }
+            while (slots.size() < consumers) {
+                String slot = "bench_" + UUID.randomUUID().toString().replace("-", "");
+                querySlot("debezium-create-slot", slot);
+                slots.add(slot);
             }
         }
 
-        private boolean slotIsActive() {
-            return querySlot("debezium-find-active-slot");
+        private boolean isActive(String slot) {
+            return querySlot("debezium-find-active-slot", slot);
         }
 
         /** Runs a query with the slot's name as its parameter, and returns whether it has a row. */
-        private boolean querySlot(String name) {
+        private boolean querySlot(String name, String slot) {
             try (Connection connection = pool.getConnection();
                     PreparedStatement query = connection.prepareStatement(Sql.named(name))) {
                 query.setString(1, slot);

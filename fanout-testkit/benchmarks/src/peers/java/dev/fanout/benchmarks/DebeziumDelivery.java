@@ -27,23 +27,30 @@ import org.apache.kafka.connect.source.SourceRecord;
  * limit of 2,048 records. The consumer receives Kafka Connect records, so it pays for no conversion or routing. The
  * engine writes its offset to a file after every batch, and the batch then counts as acknowledged.
  */
-final class DebeziumDelivery implements Way.Delivery {
+final class DebeziumDelivery implements ConsumerGroup.Member {
 
     private final Way.Handler handler;
     private final Path offsets;
     private final DebeziumEngine<ChangeEvent<SourceRecord, SourceRecord>> engine;
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
     private final AtomicLong acknowledged = new AtomicLong();
-    private final AtomicLong readyAt = new AtomicLong();
+    private volatile boolean closing;
+    private final BooleanSupplier streaming;
 
-    private DebeziumDelivery(Address address, String slot, Way.Handler handler) throws IOException {
+    DebeziumDelivery(Address address, String slot, BooleanSupplier streaming, Way.Handler handler) {
         this.handler = handler;
-        this.offsets = Files.createTempFile("debezium-offsets", ".dat");
+        this.streaming = streaming;
+        try {
+            this.offsets = Files.createTempFile("debezium-offsets", ".dat");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
         this.engine = DebeziumEngine.create(Connect.class)
                 .using(settings(address, slot, offsets))
                 .using(OffsetCommitPolicy.always())
                 .using((success, message, error) -> {
-                    if (success) {
+                    // An engine that is closed during a batch fails because its own executor rejects the rest.
+                    if (success || closing) {
                         stopped.complete(null);
                     } else {
                         stopped.completeExceptionally(new IllegalStateException(message, error));
@@ -53,20 +60,9 @@ final class DebeziumDelivery implements Way.Delivery {
                 .build();
     }
 
-    /** Starts the engine and returns once it streams from the slot, so that no figure includes its start-up time. */
-    static DebeziumDelivery start(Address address, String slot, BooleanSupplier streaming, Way.Handler handler) {
-        try {
-            DebeziumDelivery delivery = new DebeziumDelivery(address, slot, handler);
-            new Thread(delivery.engine, "debezium-engine").start();
-            Bench.await("Debezium's replication stream", () -> {
-                delivery.throwIfFailed();
-                return streaming.getAsBoolean();
-            });
-            delivery.markReady();
-            return delivery;
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+    @Override
+    public void start() {
+        new Thread(engine, "debezium-engine").start();
     }
 
     private static Properties settings(Address address, String slot, Path offsets) {
@@ -96,19 +92,12 @@ final class DebeziumDelivery implements Way.Delivery {
             RecordCommitter<ChangeEvent<SourceRecord, SourceRecord>> committer)
             throws InterruptedException {
         for (ChangeEvent<SourceRecord, SourceRecord> change : batch) {
-            markReady();
             Struct row = ((Struct) change.value().value()).getStruct("after");
             handler.handle(row.getString("aggregateid"), row.getInt64("version"));
             committer.markProcessed(change);
         }
         committer.markBatchFinished();
         acknowledged.addAndGet(batch.size());
-    }
-
-    private void markReady() {
-        if (readyAt.get() == 0) {
-            readyAt.compareAndSet(0, System.nanoTime());
-        }
     }
 
     private void throwIfFailed() {
@@ -122,12 +111,14 @@ final class DebeziumDelivery implements Way.Delivery {
     }
 
     @Override
-    public long readyAt() {
-        return readyAt.get();
+    public boolean ready() {
+        throwIfFailed();
+        return streaming.getAsBoolean();
     }
 
     @Override
     public void close() {
+        closing = true;
         try {
             if (!stopped.isDone()) {
                 engine.close();

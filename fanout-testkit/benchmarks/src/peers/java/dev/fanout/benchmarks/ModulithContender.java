@@ -28,6 +28,8 @@ import org.springframework.transaction.support.TransactionTemplate;
  * and Modulith marks the row as completed. Events arrive in no particular order, and concurrently.
  *
  * <p>A backlog consists of publications whose listener was never called, as after a crash. A drain resubmits them.
+ *
+ * <p>Each consumer is a listener with its own row per event. The listeners share the task threads.
  */
 final class ModulithContender implements Contender {
 
@@ -37,8 +39,14 @@ final class ModulithContender implements Contender {
     }
 
     @Override
-    public Way on(Address address) {
-        return new ModulithWay(address);
+    public Way on(Address address, int consumers) {
+        return new ModulithWay(address, consumers);
+    }
+
+    /** Keeps the number of publications constant, because each takes a transaction of its own. */
+    @Override
+    public int limit(int events, int consumers) {
+        return Math.max(1, events / consumers);
     }
 
     /** The application event. */
@@ -63,6 +71,7 @@ final class ModulithContender implements Contender {
 
     private static final class ModulithWay implements Way {
 
+        private final int consumers;
         private final HikariDataSource pool;
         private final ConfigurableApplicationContext context;
         private final TransactionTemplate transactions;
@@ -70,8 +79,9 @@ final class ModulithContender implements Contender {
         private volatile Handler handler = (entity, version) -> {};
         private volatile boolean delivering;
 
-        ModulithWay(Address address) {
-            this.pool = Connections.pool(address);
+        ModulithWay(Address address, int consumers) {
+            this.consumers = consumers;
+            this.pool = Connections.pool(address, consumers);
             ApplicationTable.create(pool);
             this.context = new SpringApplicationBuilder(Application.class)
                     .bannerMode(Banner.Mode.OFF)
@@ -87,8 +97,11 @@ final class ModulithContender implements Contender {
 
         private void register(GenericApplicationContext beans) {
             beans.registerBean(DataSource.class, () -> pool);
-            beans.registerBean(
-                    Listener.class, () -> new Listener((entity, version) -> handler.handle(entity, version)));
+            Handler current = (entity, version) -> handler.handle(entity, version);
+            beans.registerBean(Handler.class, () -> current);
+            for (int consumer = 0; consumer < consumers; consumer++) {
+                beans.registerBean(ModulithListeners.type(consumer));
+            }
             beans.registerBean(TaskDecorator.class, () -> task -> () -> runIfDelivering(task));
         }
 
@@ -127,7 +140,7 @@ final class ModulithContender implements Contender {
             }
             // A task that is still queued when the delivery starts would deliver its event a second time.
             var executor = context.getBean(ThreadPoolTaskExecutor.class).getThreadPoolExecutor();
-            Bench.await("the dropped tasks", executor::getCompletedTaskCount, events);
+            Bench.await("the dropped tasks", executor::getCompletedTaskCount, events * consumers);
         }
 
         private long publish(String entity, String payload) {
@@ -152,7 +165,8 @@ final class ModulithContender implements Contender {
             return new Delivery() {
                 @Override
                 public long acknowledged() {
-                    return completed.get();
+                    // Tasks start in the order of their events, so all listeners advance together.
+                    return completed.get() / consumers;
                 }
 
                 @Override
