@@ -17,7 +17,6 @@
     <maven.install.skip>false</maven.install.skip>
     <maven.deploy.skip>false</maven.deploy.skip>
     <automatic.module.name>dev.fanout.kafka</automatic.module.name>
-    <kafka.version>4.3.1</kafka.version>
   </properties>
 
   <dependencies>

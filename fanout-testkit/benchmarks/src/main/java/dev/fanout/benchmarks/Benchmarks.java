@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Measures all figures on this machine and prints a line for each. */
 public final class Benchmarks {
@@ -55,7 +56,7 @@ public final class Benchmarks {
         long begun = System.nanoTime();
         try (Bench bench = Bench.start(form, figures)) {
             describe(bench);
-            for (Figure figure : ALL) {
+            for (Figure figure : available()) {
                 if (groups.contains("all") || groups.contains(figure.name())) {
                     complete &= measure(figure, bench);
                 }
@@ -65,11 +66,16 @@ public final class Benchmarks {
         return complete;
     }
 
+    private static List<Figure> available() {
+        return Stream.concat(ALL.stream(), Peers.sinks().stream()).toList();
+    }
+
     private static void checkGroups(Set<String> groups) {
-        List<String> names = ALL.stream().map(Figure::name).distinct().toList();
+        List<String> names = available().stream().map(Figure::name).distinct().toList();
         for (String group : groups) {
             if (!group.equals("all") && !names.contains(group)) {
-                throw new IllegalArgumentException("no group is called " + group + ": use all, or some of " + names);
+                throw new IllegalArgumentException("no group is called " + group + ": use all, or some of " + names
+                        + ". The group sinks needs -Psinks");
             }
         }
     }

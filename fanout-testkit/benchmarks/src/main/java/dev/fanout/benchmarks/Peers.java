@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Loads the other libraries that the {@code peers} profile compiles. */
+/** Loads the classes that only the profiles {@code peers} and {@code sinks} compile. */
 final class Peers {
 
     private Peers() {}
@@ -27,6 +27,14 @@ final class Peers {
             return Optional.empty();
         }
         return Optional.of(load("SearchComparison", DocumentsFigure.Part.class));
+    }
+
+    /** Returns the group {@code sinks}, if its profile has put it and the sinks on the class path. */
+    static Optional<Figure> sinks() {
+        if (Peers.class.getResource("/dev/fanout/kafka/KafkaSink.class") == null) {
+            return Optional.empty();
+        }
+        return Optional.of(load("SinksFigure", Figure.class));
     }
 
     private static <T> T load(String name, Class<T> type) {
