@@ -11,6 +11,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
@@ -18,6 +19,8 @@ import java.util.function.Supplier;
  * <p>Other nodes consider this node dead when its heartbeat counter has not changed for one lease length. Its leases
  * are therefore safe for that long, counted from <em>before</em> the last successful heartbeat was sent. A fifth of
  * that time is a margin for steps in progress. If heartbeats fail for longer, every worker pauses on its own.
+ * <p>A heartbeat that returns after a whole lease length starts a new <em>term</em>. It does not renew the leases of
+ * earlier terms, because another node may have taken them, or may be about to.
  */
 public final class Membership implements Worker {
 
@@ -26,6 +29,8 @@ public final class Membership implements Worker {
     private final Platform platform;
     private final String name;
     private final Supplier<Set<String>> children;
+
+    private final AtomicLong term = new AtomicLong();
 
     private Set<String> advertised = Set.of();
     private volatile long node = -1;
@@ -59,6 +64,10 @@ public final class Membership implements Worker {
         long begun = platform.nanoTime();
         Set<String> capabilities = withdrawn ? Set.of() : children.get();
         if (node >= 0 && node != reused && leases.beat(node)) {
+            // MUST precede the renewal, or a worker could see an expired lease as safe.
+            if (platform.nanoTime() - renewed >= settings.leaseLength().toNanos()) {
+                term.incrementAndGet();
+            }
             renewed = begun;
             advertiseIfChanged(capabilities);
         } else {
@@ -96,10 +105,17 @@ public final class Membership implements Worker {
         return current < 0 ? OptionalLong.empty() : OptionalLong.of(current);
     }
 
-    /** Returns whether the leases taken under a node number are still safe from takeover. */
-    public boolean isSafe(long owner) {
+    long term() {
+        return term.get();
+    }
+
+    /** Returns whether the leases taken under a node number and in a term are still safe from takeover. */
+    boolean isSafe(long owner, long takenInTerm) {
         long length = settings.leaseLength().toNanos();
-        return owner == node && owner != reused && platform.nanoTime() - renewed < length - length / 5;
+        return owner == node
+                && owner != reused
+                && platform.nanoTime() - renewed < length - length / 5
+                && takenInTerm == term();
     }
 
     /**

@@ -120,6 +120,7 @@ public final class Reconciler implements Worker, LeaseGuard {
 
     private static final class RunningJob {
         private final Lease lease;
+        private final long term;
         private final Job job;
         private final WorkerRunner workerRunner;
         private @Nullable CompletableFuture<Void> ending;
@@ -133,8 +134,9 @@ public final class Reconciler implements Worker, LeaseGuard {
         /** The number of ended outages when the lease was last seen to be held. */
         private long outagesOver;
 
-        RunningJob(Lease lease, Job job, WorkerRunner workerRunner, long outagesOver) {
+        RunningJob(Lease lease, long term, Job job, WorkerRunner workerRunner, long outagesOver) {
             this.lease = lease;
+            this.term = term;
             this.job = job;
             this.workerRunner = workerRunner;
             this.outagesOver = outagesOver;
@@ -173,7 +175,11 @@ public final class Reconciler implements Worker, LeaseGuard {
     @Override
     public boolean holds(Lease lease) {
         RunningJob mine = running.get(lease.resource());
-        return mine != null && mine.lease.equals(lease) && !mine.lost && !mine.over && membership.isSafe(lease.node());
+        return mine != null
+                && mine.lease.equals(lease)
+                && !mine.lost
+                && !mine.over
+                && membership.isSafe(lease.node(), mine.term);
     }
 
     @Override
@@ -249,7 +255,7 @@ public final class Reconciler implements Worker, LeaseGuard {
             if (job != null
                     && current
                     && !running.containsKey(resource)
-                    && membership.isSafe(node)
+                    && membership.isSafe(node, membership.term())
                     && job.after().stream().noneMatch(former -> hasLiveOwner(held.get(former), surveyStart))) {
                 takeIfFree(resource, job, held.get(resource), node, surveyStart);
             }
@@ -295,7 +301,7 @@ public final class Reconciler implements Worker, LeaseGuard {
                 || !held.node().equals(OptionalLong.of(one.lease.node()));
         if (over) {
             one.over = true;
-        } else if (taken || !membership.isSafe(one.lease.node())) {
+        } else if (taken || !membership.isSafe(one.lease.node(), one.term)) {
             one.lost = true;
         } else if (!one.lost) {
             one.outagesOver = databaseOutageTracker.endedOutages();
@@ -373,13 +379,16 @@ public final class Reconciler implements Worker, LeaseGuard {
                 || held.node().getAsLong() == node
                 || !failureDetector.isAlive(held.node().getAsLong(), now);
         if (free) {
-            leases.take(resource, held == null ? 0 : held.token(), node).ifPresent(lease -> begin(lease, job));
+            // MUST be read first: the lease can expire before the response arrives.
+            long term = membership.term();
+            leases.take(resource, held == null ? 0 : held.token(), node).ifPresent(lease -> begin(lease, term, job));
         }
     }
 
-    private void begin(Lease lease, Job job) {
+    private void begin(Lease lease, long term, Job job) {
         WorkerRunner workerRunner = jobs.begin(lease);
-        running.put(lease.resource(), new RunningJob(lease, job, workerRunner, databaseOutageTracker.endedOutages()));
+        running.put(
+                lease.resource(), new RunningJob(lease, term, job, workerRunner, databaseOutageTracker.endedOutages()));
         listener.leaseTaken(lease.resource(), lease.token());
         workerRunner.signal();
     }

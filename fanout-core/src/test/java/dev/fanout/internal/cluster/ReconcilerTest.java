@@ -140,6 +140,35 @@ class ReconcilerTest {
     }
 
     @Test
+    void a_late_heartbeat_does_not_renew_an_expired_lease() {
+        ListedNode a = lanes("a");
+        a.start();
+        platform.pass(Duration.ofSeconds(3));
+        Lease expired = a.running.get("lane/0");
+        platform.freeze(Settings.defaults().leaseLength());
+
+        a.membership.step();
+
+        assertThat(a.reconciler.holds(expired)).isFalse();
+        platform.pass(Duration.ofSeconds(3));
+        assertThat(a.running.get("lane/0").token()).isGreaterThan(expired.token());
+        assertThat(a.running.values()).hasSameSizeAs(LANES).allMatch(a.reconciler::holds);
+    }
+
+    @Test
+    void a_heartbeat_just_before_expiry_renews_the_lease() {
+        ListedNode a = lanes("a");
+        a.start();
+        platform.pass(Duration.ofSeconds(3));
+        a.membership.step();
+        platform.freeze(Settings.defaults().leaseLength().minusMillis(1));
+
+        a.membership.step();
+
+        assertThat(a.reconciler.holds(a.running.get("lane/0"))).isTrue();
+    }
+
+    @Test
     void it_beats_again_within_one_interval_however_long_it_has_failed() {
         lanes("a").start();
         for (int seconds = 1; seconds <= 20; seconds++) {

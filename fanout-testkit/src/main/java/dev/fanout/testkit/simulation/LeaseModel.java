@@ -22,7 +22,7 @@ final class LeaseModel {
     private final Map<Long, List<Long>> heartbeats = new HashMap<>();
     private final Map<Long, Long> leaseNanos = new HashMap<>();
 
-    /** Leases that had expired when a call returned and have not been renewed since. */
+    /** Leases that had expired when a call returned. A later heartbeat does not renew them. */
     private final Set<Lease> expired = new HashSet<>();
 
     /** The last lease taken on each resource, until its node releases it. A revocation does not end it. */
@@ -43,7 +43,6 @@ final class LeaseModel {
 
     void heartbeat(long node, long now) {
         heartbeats.computeIfAbsent(node, n -> new ArrayList<>()).add(now);
-        expired.removeIf(lease -> lease.node() == node);
     }
 
     /** Checks the start of a call to an external store. */
@@ -77,6 +76,8 @@ final class LeaseModel {
                     Invariant.OWNERSHIP, lease + " was taken from node " + before.node() + ", which is alive");
         }
         holders.put(lease.resource(), new Holder(lease.token(), lease.node(), before.ownerChanges() + 1));
+        // A database crash can undo a token, which is then granted again.
+        expired.remove(lease);
         Lease previous = unreleased.put(lease.resource(), lease);
         if (previous != null && previous.node() != lease.node()) {
             lost.add(previous);
