@@ -53,6 +53,10 @@ record ColumnType(String name, int modifier, boolean isArray) {
                 || (name.matches("jsonb?") && value != null && value.startsWith("["));
     }
 
+    boolean isTextOrJson() {
+        return name.matches("text|varchar|jsonb?");
+    }
+
     boolean isTemporal() {
         return TEMPORAL.contains(name);
     }

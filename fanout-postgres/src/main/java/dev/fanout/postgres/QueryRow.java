@@ -8,10 +8,12 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and writes the columns of one row of an audited table, as text. */
@@ -28,6 +30,13 @@ record QueryRow(QueryShape shape, List<String> key) {
 
         boolean exists() {
             return location != null;
+        }
+
+        /** Returns those of the columns that have another value in the other snapshot. */
+        List<Column> changed(Collection<Column> columns, Snapshot other) {
+            return columns.stream()
+                    .filter(column -> !Objects.equals(values.get(column), other.values.get(column)))
+                    .toList();
         }
     }
 

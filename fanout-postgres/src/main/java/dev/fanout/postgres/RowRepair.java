@@ -11,6 +11,7 @@ import dev.fanout.spi.internal.engine.AuditedTable.Refusal;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>An external projection must be idempotent, so it receives the last event again. Appends to the entity wait meanwhile, or
- *       that event could overwrite a newer one.
+ *       that event could overwrite a newer one. A column that accumulates gets its value back, or the repair is undone.
  *   <li>A transactional projection need not be idempotent. It runs in a transaction that is rolled back, and only the row that
  *       it produced is written. So its counters, its other tables and its appends are not repeated.
  *   <li>The expected content is written directly in shadow mode, and where it determines the whole row but no event restores it.
@@ -116,30 +117,97 @@ final class RowRepair {
             return false;
         }
         Snapshot before = read();
-        if (!deliver(redelivery, null)) {
+        boolean isDelivered = deliver(redelivery, null);
+        Snapshot after = read();
+        VersionGuard guard = new VersionGuard(row, event);
+        if (!isDelivered) {
+            if (!guard.possiblyAccumulated(before, after).isEmpty()) {
+                undo(before, after);
+            }
             return true;
         }
-        Snapshot after = read();
-        if (!after.equals(before)) {
-            produced = after;
-        } else if (before.exists()) {
-            VersionGuard guard = new VersionGuard(row, event);
+        if (after.equals(before) && before.exists()) {
             List<String> counters = guard.possibleCounters(before);
             if (!counters.isEmpty()) {
                 throw refusal("the projection ignores the repeated event, and forcing it could count twice in "
                         + ColumnMapping.names(counters) + "; " + REBUILD
                         + ", or if those columns are no counters, delete the row and repair again");
             }
-            Snapshot lowered = reader.call(true, (tx, current) -> guard.lower(tx, before));
-            boolean isWritten;
+            after = deliverWithLoweredVersion(redelivery, guard, before);
+        }
+        if (after != null && !after.equals(before)) {
             try {
-                isWritten = !lowered.equals(before) && deliver(redelivery, null) && !read().equals(lowered);
+                preserveCounters(redelivery, guard, before, after);
+                produced = after;
             } finally {
-                after = reader.call(true, (tx, current) -> guard.restore(tx, before, lowered));
+                if (produced == null) {
+                    undo(before, after);
+                }
             }
-            produced = isWritten ? after : null;
         }
         return true;
+    }
+
+    /** Returns the row after an external delivery, or null if the projection did not write it. */
+    private @Nullable Snapshot deliverWithLoweredVersion(Redelivery redelivery, VersionGuard guard, Snapshot before)
+            throws InterruptedException {
+        Snapshot lowered = reader.call(true, (tx, current) -> guard.lower(tx, before));
+        boolean isWritten;
+        Snapshot after;
+        try {
+            isWritten = !lowered.equals(before) && deliver(redelivery, null) && !read().equals(lowered);
+        } finally {
+            after = reader.call(true, (tx, current) -> guard.restore(tx, before, lowered));
+        }
+        return isWritten ? after : null;
+    }
+
+    /**
+     * Repeats an external delivery that may have changed a counter. A column that changes again accumulates: it gets its
+     * earlier value back, unless the row lacked events.
+     */
+    private void preserveCounters(Redelivery redelivery, VersionGuard guard, Snapshot before, Snapshot first)
+            throws InterruptedException {
+        List<Column> suspects = guard.possiblyAccumulated(before, first);
+        boolean wasBehind = guard.wasBehind(before, first);
+        if (suspects.isEmpty() || (!before.exists() && !wasBehind)) {
+            return;
+        }
+        deliver(redelivery, null);
+        Snapshot second = read();
+        if (second.equals(first)) {
+            second = deliverWithLoweredVersion(redelivery, guard, first);
+        }
+        List<String> possible = guard.possibleCounters(first);
+        List<Column> counters = second == null
+                ? suspects.stream()
+                        .filter(column -> possible.contains(column.name()))
+                        .toList()
+                : first.changed(suspects, second);
+        if (counters.isEmpty()) {
+            return;
+        }
+        if (wasBehind || second == null) {
+            throw refusal("the columns "
+                    + ColumnMapping.names(counters.stream().map(Column::name).toList())
+                    + " may depend on earlier events; " + REBUILD + ", or if they do not, let the audit compare them");
+        }
+        restore(counters, before);
+    }
+
+    /** Reverts what an external delivery wrote to the row, so that the finding stays. */
+    private void undo(Snapshot before, Snapshot after) {
+        if (before.exists()) {
+            restore(before.changed(before.values().keySet(), after), before);
+        } else {
+            reader.call(true, (tx, current) -> row.delete(tx));
+        }
+    }
+
+    private void restore(List<Column> columns, Snapshot before) {
+        Map<Column, @Nullable String> values = new HashMap<>(before.values());
+        values.keySet().retainAll(columns);
+        reader.call(true, (tx, current) -> row.update(tx, values));
     }
 
     /** Applies the event twice. A column that changes again accumulates, so the last event cannot restore it. */
@@ -155,10 +223,8 @@ final class RowRepair {
             return;
         }
         Snapshot second = Objects.requireNonNullElse(apply(tx, redelivery, event, first), first);
-        List<Column> accumulating = shape.uncompared().stream()
+        List<Column> accumulating = first.changed(shape.uncompared(), second).stream()
                 .filter(column -> !shape.all().type(column).isTimestamp())
-                .filter(column -> !Objects.equals(
-                        first.values().get(column), second.values().get(column)))
                 .toList();
         if (before.exists()) {
             accumulating.forEach(first.values()::remove);

@@ -61,6 +61,26 @@ record VersionGuard(QueryRow row, Event event) {
                 .toList();
     }
 
+    /** Returns the uncompared columns to which a delivery may have added or appended. */
+    List<Column> possiblyAccumulated(Snapshot before, Snapshot after) {
+        List<Column> versions = columns(after);
+        return before.changed(row.shape().uncompared(), after).stream()
+                .filter(column -> {
+                    ColumnType type = row.shape().all().type(column);
+                    return type.isTextOrJson()
+                            || type.canAccumulate(after.values().get(column));
+                })
+                .filter(column -> !versions.equals(List.of(column)) || !holdsVersion(column, after))
+                .toList();
+    }
+
+    /** Returns whether a delivery shows that the row lacked events. */
+    boolean wasBehind(Snapshot before, Snapshot after) {
+        return before.exists()
+                ? before.changed(columns(after), after).stream().anyMatch(column -> holdsVersion(column, after))
+                : event.version() > 1;
+    }
+
     /** Without a declared version column, takes those named like one, or else those that hold the event's version. */
     private List<Column> columns(Snapshot stored) {
         QueryShape shape = row.shape();

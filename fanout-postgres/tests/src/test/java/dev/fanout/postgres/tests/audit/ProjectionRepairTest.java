@@ -124,7 +124,51 @@ class ProjectionRepairTest {
         assertThat(database.number("select hits from search")).isEqualTo(20);
 
         database.execute("delete from search");
+        assertThat(repair().missing()).isOne();
+        assertThat(rows()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = ';', textBlock = """
+            int default 1; s.total + 1; false
+            text default 'a'; s.total || excluded.total; true
+            """)
+    void neither_repeats_nor_restarts_an_accumulating_column(String type, String next, boolean guarded)
+            throws Exception {
+        database.execute("alter table search add total " + type);
+        start(
+                false,
+                UPSERT + ", total = " + next + (guarded ? GUARD : ""),
+                table("name").store());
+        save(4, "{\"name\": \"only\"}");
+        saveTwice(3);
+        database.execute("""
+                delete from search where id = 2;
+                update search set name = 'old', applied = applied - 1, total = default where id = 3""");
+        List<String> expected = rows();
+        database.execute(
+                "update search set name = 'edited', words = null where id = 1; delete from search where id = 4");
+
+        Audits.Summary result = repair();
+
+        assertThat(rows()).isEqualTo(expected);
+        assertThat(result.findings()).isEqualTo(2);
+        assertThat(result.repairRefusal().orElseThrow()).contains("[total]", "rebuild the child");
+    }
+
+    @Test
+    void restores_a_lost_row_with_a_number_that_does_not_accumulate() throws Exception {
+        database.execute("alter table search add letters int default 3");
+        start(
+                false,
+                UPSERT + ", letters = length(excluded.name)" + GUARD,
+                table("name").store());
+        saveTwice(1);
+        List<String> right = rows();
+        database.execute("delete from search");
+
         assertThat(repair().findings()).isZero();
+        assertThat(rows()).isEqualTo(right);
     }
 
     @ParameterizedTest
