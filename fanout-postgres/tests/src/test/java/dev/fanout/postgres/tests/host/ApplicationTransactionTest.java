@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
+import com.zaxxer.hikari.pool.HikariPool;
 import dev.fanout.Appended;
 import dev.fanout.Applied;
 import dev.fanout.Fanout;
@@ -153,7 +154,8 @@ class ApplicationTransactionTest {
 
     @Test
     void an_exhausted_pool_names_the_second_connection() {
-        try (HikariDataSource pool = pool(true)) {
+        try (HikariDataSource pool = new AdjustableTimeoutPool()) {
+            pool.setDataSource(database.dataSource());
             pool.setMaximumPoolSize(1);
             try (Fanout<Connection> fanout =
                     Engines.on(new TransactionAwareDataSourceProxy(pool)).build()) {
@@ -219,5 +221,15 @@ class ApplicationTransactionTest {
         pool.setMaximumPoolSize(4);
         pool.setMinimumIdle(0);
         return pool;
+    }
+
+    /** Applies a changed connection timeout at once. Hikari itself reads it only every 30 seconds. */
+    private static final class AdjustableTimeoutPool extends HikariDataSource {
+        @Override
+        public Connection getConnection() throws SQLException {
+            return getHikariPoolMXBean() instanceof HikariPool started
+                    ? started.getConnection(getConnectionTimeout())
+                    : super.getConnection();
+        }
     }
 }

@@ -73,7 +73,7 @@ class PhantomEventTest {
             }
             appendAndFlush(source);
             external.awaitLine("i", 1);
-            server.kill();
+            crash(source, target);
         }
         server.restart();
 
@@ -90,7 +90,7 @@ class PhantomEventTest {
             fanout.start();
             appendAndFlush(fanout);
             await().atMost(Engines.PATIENCE).until(() -> database.number("select count(*) from applied") == 1);
-            server.kill();
+            crash(fanout);
         }
         server.restart();
 
@@ -107,11 +107,19 @@ class PhantomEventTest {
             appendAndFlush(fanout);
             await().atMost(Engines.PATIENCE)
                     .until(() -> fanout.readTenant(Engines.STREAM, "default", 0).size() == 1);
-            server.kill();
+            crash(fanout);
         }
         server.restart();
 
         assertThat(database.number("select count(*) from fanout.tenant_log")).isOne();
+    }
+
+    /** Kills the server, and closes the engines without waiting for checkpoints that they can no longer store. */
+    private void crash(Fanout<?>... engines) {
+        server.kill();
+        for (Fanout<?> engine : engines) {
+            engine.close(Duration.ZERO);
+        }
     }
 
     private FanoutBuilder<Connection> engine(String schema) {
