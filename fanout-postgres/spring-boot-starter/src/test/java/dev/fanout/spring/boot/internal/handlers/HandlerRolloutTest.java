@@ -89,7 +89,9 @@ class HandlerRolloutTest {
     }
 
     private ApplicationContextRunner runner(Class<?>... beans) {
-        return Applications.runner(database.pool(6), beans).withPropertyValues("fanout.streams.orders.partitions=4");
+        // An old consumer can claim a new item repeatedly, and each time delays it by one more poll interval.
+        return Applications.runner(database.pool(6), beans)
+                .withPropertyValues("fanout.streams.orders.partitions=4", "fanout.poll-interval=100ms");
     }
 
     private ApplicationContextRunner oldRelease() {
