@@ -63,6 +63,7 @@ class SimulationTest {
 
     @Test
     @Tag("long")
+    @Tag("simulator-campaign")
     @DisabledIfSystemProperty(named = "fanout.seed", matches = ".+")
     @DisabledIfSystemProperty(named = "fanout.seeds", matches = ".+")
     void every_invariant_holds_for_a_campaign_that_contains_every_fault() {

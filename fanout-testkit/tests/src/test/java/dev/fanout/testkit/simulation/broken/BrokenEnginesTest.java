@@ -38,6 +38,7 @@ class BrokenEnginesTest {
     }
 
     @Tag("long")
+    @Tag("simulator-mutants")
     @ParameterizedTest
     @EnumSource
     void the_simulator_detects_the_mutant(BrokenEngine engine) throws ReflectiveOperationException {
