@@ -3,6 +3,7 @@
 Awake, the relay asks for the lock and polls by itself. To sleep it lets go of the lock, draws a transaction id (the horizon), and
 stays drowsy until a look's own snapshot, which shows nothing, shows all transactions below the horizon ended. Asleep, a signal
 brings a look: rows are published without the lock and the relay sleeps on; when publishing takes much of its time it is awake.
+Any poll that finds rows may wake it, and an awake relay may wait for any time between polls, which covers a linger (see linger.py).
 A notification arrives some time after its commit; the relay ignores it if its last snapshot showed that transaction ended.
 Claim: the relay is never asleep, with no signal, while a committed row is unpublished. No backstop takes part.
 Each safeguard removed must leave a row behind. Run: python3 wake.py
