@@ -118,8 +118,7 @@ public final class Settings implements Cloneable {
     /**
      * {@return how long the relay may wait to fill a batch, like Kafka's {@code linger.ms}} Larger batches cost the
      * database less per event, and appends skip NOTIFY while the relay waits. A full batch ends the wait, and so does a
-     * caller in {@code awaitApplied} on any node. An idle relay publishes the first event immediately. The wait never
-     * exceeds {@link #pollInterval()}.
+     * caller in {@code awaitApplied} on any node. An idle relay publishes the first event immediately.
      *
      * <p>The default is zero, with which the load decides: the relay does not wait below about 200 commits a second,
      * waits 2 ms at 400, and waits up to 25 ms under heavy load.
@@ -131,13 +130,13 @@ public final class Settings implements Cloneable {
     /**
      * Sets {@link #relayLinger()}.
      *
-     * @param value at most 1 second, or zero to let the load decide
+     * @param value at most 10 seconds, or zero to let the load decide
      * @return a copy with the new value
      */
     public Settings relayLinger(Duration value) {
-        if (Objects.requireNonNull(value, "relayLinger").isNegative() || value.compareTo(Duration.ofSeconds(1)) > 0) {
+        if (Objects.requireNonNull(value, "relayLinger").isNegative() || value.compareTo(Duration.ofSeconds(10)) > 0) {
             throw new IllegalArgumentException(
-                    "relayLinger " + value + ": use at most 1 second, or zero to let the load decide");
+                    "relayLinger " + value + ": use at most 10 seconds, or zero to let the load decide");
         }
         return with(copy -> copy.relayLinger = value);
     }

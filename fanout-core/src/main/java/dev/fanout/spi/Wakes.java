@@ -14,7 +14,7 @@ public interface Wakes {
      * entity or parks the entity.
      *
      * @param child the child's name
-     * @param partition the entity's partition, whose owner responds
+     * @param partition the entity's partition, whose owner responds; -1 if the wait only ends the relay's linger
      * @param entity a hash of the entity; the name is not sent because every database user can receive notifications
      * @param version the awaited version
      */

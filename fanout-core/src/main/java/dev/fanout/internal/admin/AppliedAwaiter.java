@@ -129,6 +129,7 @@ public final class AppliedAwaiter<T> {
         private long backoff = FIRST_PAUSE;
         private volatile long nextRequest = platform.nanoTime();
         private volatile boolean expectsNotification;
+        private volatile boolean flushed;
 
         PendingWait(ChildSpec<T> child, Appended appended) {
             this.child = child;
@@ -247,18 +248,30 @@ public final class AppliedAwaiter<T> {
 
         /**
          * Returns whether a notification will come, from this process or from a remote owner that has been sent a
-         * request.
+         * request. Either way, the relays stop lingering.
          */
         private boolean requestNotification(Awaited awaited) {
             boolean isHere = notificationRouter.runs(awaited.child(), awaited.partition());
             boolean listening = isHere || notificationRouter.listen();
             if (listening && left(nextRequest) <= 0) {
                 nextRequest = platform.nanoTime() + RemoteWaitCoordinator.REQUEST_INTERVAL.toNanos();
-                if (!isHere) {
+                if (isHere) {
+                    flushRelays(awaited);
+                } else {
+                    notificationRouter.flushRelays(awaited.child());
                     notificationRouter.remoteWaitCoordinator().request(awaited);
                 }
+            } else if (!listening && !flushed) {
+                flushRelays(awaited);
             }
             return listening;
+        }
+
+        private void flushRelays(Awaited awaited) {
+            flushed = true;
+            if (!notificationRouter.flushRelays(awaited.child())) {
+                notificationRouter.remoteWaitCoordinator().requestFlush(awaited);
+            }
         }
     }
 }

@@ -46,7 +46,12 @@ public final class RemoteWaitCoordinator {
         this.platform = platform;
     }
 
-    /** Sends a request to the owner of the awaited partition. */
+    /** Asks only the relays to end their linger. No node owns the partition that the message names, so none responds. */
+    public void requestFlush(Awaited awaited) {
+        request(new Awaited(awaited.child(), -1, awaited.entity(), awaited.version()));
+    }
+
+    /** Sends a request to the owner of the awaited partition. It also ends the linger of the relays. */
     public void request(Awaited awaited) {
         sendAsync(() -> wakes.call(awaited));
     }

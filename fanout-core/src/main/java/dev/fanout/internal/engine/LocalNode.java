@@ -303,6 +303,10 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         relays.expectCommit();
     }
 
+    boolean flushRelays(String child) {
+        return relays.flush(child, layout());
+    }
+
     /** Returns whether this node owns a child's partition. */
     boolean runs(String child, int partition) {
         return cursors.runs(child, partition);

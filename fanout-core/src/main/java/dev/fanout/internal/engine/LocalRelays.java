@@ -3,13 +3,17 @@ package dev.fanout.internal.engine;
 
 import dev.fanout.FanoutListener;
 import dev.fanout.FanoutListener.WakeSource;
+import dev.fanout.internal.await.RemoteWaitCoordinator;
 import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.relay.RelaySignals;
 import dev.fanout.internal.relay.RelayWorker;
 import dev.fanout.internal.runtime.ExceptionSafeCompositeListener;
 import dev.fanout.internal.runtime.WorkerRunner;
+import dev.fanout.internal.topology.UpstreamChain;
+import dev.fanout.spi.Layout;
 import dev.fanout.spi.Lease;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,6 +31,16 @@ final class LocalRelays {
 
         void notified(WakeSource source, long transaction) {
             if (worker.signals().notified(source, transaction)) {
+                workerRunner.signal();
+            }
+        }
+
+        /** A forwarded row may not be committed yet, so the relay does not linger until the caller's next request. */
+        void flush(boolean forwarded) {
+            if (forwarded) {
+                worker.signals().suspendLinger(RemoteWaitCoordinator.REQUEST_INTERVAL);
+            }
+            if (worker.signals().requestFlush()) {
                 workerRunner.signal();
             }
         }
@@ -56,11 +70,9 @@ final class LocalRelays {
         RelayWorker worker = new RelayWorker(
                 lease,
                 lane,
-                node.store().outbox(),
-                node.store().wakes(),
+                node.store(),
                 logCache,
                 node.config().settings(),
-                node.store().platform(),
                 listener,
                 node.leaseGuard(),
                 () -> othersAlive);
@@ -98,6 +110,32 @@ final class LocalRelays {
         if (relay != null) {
             relay.notified(WakeSource.NOTIFICATION, transaction);
         }
+    }
+
+    /**
+     * Ends the linger of the local relays on the path to a child, because a caller waits for it.
+     *
+     * @return whether this node runs all relays on that path
+     */
+    boolean flush(String child, Layout layout) {
+        Layout.Attachment attachment = layout.attachment(child).orElse(null);
+        if (attachment == null) {
+            return false;
+        }
+        List<Layout.Attachment> path = new ArrayList<>(UpstreamChain.upstream(layout, attachment));
+        path.add(attachment);
+        boolean allLocal = true;
+        for (int hop = 0; hop < path.size(); hop++) {
+            Relay relay = layout.stream(path.get(hop).stream())
+                    .map(stream -> relays.get(Resource.LaneResource.name(stream.lane())))
+                    .orElse(null);
+            if (relay == null) {
+                allLocal = false;
+            } else {
+                relay.flush(hop > 0);
+            }
+        }
+        return allLocal;
     }
 
     /** Schedules a poll for rows that are about to be committed. */

@@ -99,6 +99,12 @@ public final class NotificationRouter implements Wakes.Hearer, DocumentChanges.L
         return running != null && running.runs(child, partition);
     }
 
+    /** Ends the linger of this process's relays on the path to a child. Returns whether the path has no others. */
+    public boolean flushRelays(String child) {
+        LocalNode<?> running = node;
+        return running != null && running.flushRelays(child);
+    }
+
     private void forward(Consumer<Wakes.Hearer> what) {
         LocalNode<?> running = node;
         if (running != null) {
@@ -157,6 +163,7 @@ public final class NotificationRouter implements Wakes.Hearer, DocumentChanges.L
 
     @Override
     public void called(Awaited awaited) {
+        flushRelays(awaited.child());
         if (runs(awaited.child(), awaited.partition())) {
             remoteWaitCoordinator.watch(awaited);
         }

@@ -7,6 +7,7 @@ import dev.fanout.internal.relay.RelaySignals.Mode;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.spi.Outbox.Publication;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +25,9 @@ final class PollPlanner {
     /** How long after a commit's local signal its notification may still arrive. */
     private static final Duration NOTIFICATION_DELAY = Duration.ofMillis(5);
 
+    /** How often a lingering relay checks for a full batch. Appenders in other processes cannot signal it. */
+    private static final Duration BATCH_CHECK_INTERVAL = PollScheduler.SATURATED_PAUSE;
+
     /**
      * A poll that is due.
      *
@@ -40,6 +44,8 @@ final class PollPlanner {
 
     /** The time of the next poll, unless a signal arrives. */
     private long nextPoll;
+
+    private long nextBatchCheck;
 
     /** The earliest time of the next full outbox scan. */
     private long nextFullScan;
@@ -61,11 +67,26 @@ final class PollPlanner {
         this.nextFullScan = now;
     }
 
-    /** Returns the poll that is due, or null if the relay should {@link #idle}. */
+    /**
+     * Returns the poll that is due, or null if the relay should {@link #idle}.
+     *
+     * @param isBatchFull queries the store
+     */
     @Nullable
-    Poll plan(long now) {
+    Poll plan(long now, BooleanSupplier isBatchFull) {
+        boolean due = signals.takeFlush() || now - nextPoll >= 0;
+        if (!due && signals.mode() == Mode.BUSY) {
+            if (now - nextBatchCheck < 0) {
+                return null;
+            }
+            nextBatchCheck = now + BATCH_CHECK_INTERVAL.toNanos();
+            if (!isBatchFull.getAsBoolean()) {
+                return null;
+            }
+            due = true;
+        }
         WakeSource signal = signals.take(publishedBelow);
-        if (signal == null && !signals.isCommitExpected() && now - nextPoll < 0) {
+        if (!due && signal == null && !signals.isCommitExpected()) {
             return null;
         }
         // If this poll fails, the next step repeats it.
@@ -78,7 +99,12 @@ final class PollPlanner {
     }
 
     NextStep idle(long now) {
-        return NextStep.idleFor(Duration.ofNanos(nextPoll - now));
+        return NextStep.idleFor(untilNextStep(now));
+    }
+
+    private Duration untilNextStep(long now) {
+        boolean checksFirst = signals.mode() == Mode.BUSY && nextBatchCheck - nextPoll < 0;
+        return Duration.ofNanos((checksFirst ? nextBatchCheck : nextPoll) - now);
     }
 
     /** Records the end of a poll, whether or not it succeeded. */
@@ -94,16 +120,18 @@ final class PollPlanner {
         if (rows > 0 && poll.source() == WakeSource.BACKSTOP && signals.mode() == Mode.NOTIFIED) {
             scheduler.missedNotification();
         }
+        scheduler.setLingerSuspended(signals.isLingerSuspended());
         NextStep next = rows == 0
                 ? scheduler.afterEmptyPoll(publication, now, signals.isCommitExpected())
-                : scheduler.afterRows(rows, full, poll.begun(), now);
+                : scheduler.afterRows(rows, publication.next(), full, poll.begun(), now);
         Mode mode = scheduler.mode(now);
         last = poll;
         nextPoll = now + next.nanos();
+        nextBatchCheck = now + BATCH_CHECK_INTERVAL.toNanos();
         publishedBelow = full ? 0 : publication.running();
         // Appenders that signalled these rows will also signal the next.
         moreRowsLikely = full || (mode == Mode.BUSY && rows > 0 && poll.source() != WakeSource.LOCAL);
-        return signals.enter(mode) ? NextStep.NOW : next;
+        return signals.enter(mode, scheduler.pollState()) ? NextStep.NOW : NextStep.after(untilNextStep(now));
     }
 
     /**

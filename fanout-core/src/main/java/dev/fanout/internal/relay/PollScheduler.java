@@ -28,6 +28,9 @@ import java.util.OptionalLong;
  * latency and wastes no statement. The relay becomes AWAKE when those polls take {@link #WAKE_SHARE} of its time ({@link
  * RelayUtilizationEstimator}), when a batch is full, or when appenders evidently do not notify.
  *
+ * <p>With a {@link Settings#relayLinger()}, two publications within the linger also make the relay AWAKE, and it pauses
+ * for the linger whatever its load. It stays AWAKE while consecutive polls find rows.
+ *
  * <p>The relay MUST NOT sleep unless it has held and released the lock itself. A dead node's backend may still hold the
  * lock, and appends would then go unnoticed. Until it gets the lock, the relay stays AWAKE and polls, with backoff when
  * idle. {@code docs/models/wake.py} checks every interleaving.
@@ -55,8 +58,11 @@ final class PollScheduler {
     /** The most polls that an awake relay makes per expected commit. */
     static final int POLLS_PER_COMMIT = 2;
 
-    /** The longest pause of an awake relay, which bounds the latency that batching adds. */
+    /** The longest pause that large transactions or slow publications cause. */
     static final Duration LONGEST_PAUSE = Duration.ofMillis(8);
+
+    /** The pause at {@link #FULL_RATE} transactions a second, where the relay competes with the writers for the server. */
+    static final Duration SATURATED_PAUSE = Duration.ofMillis(25);
 
     /** The first poll interval of a backoff. */
     static final Duration FIRST_BACKOFF = Duration.ofMillis(1);
@@ -83,6 +89,9 @@ final class PollScheduler {
     private long lastRows;
     private long lastBusy;
     private int emptyPolls;
+    private boolean lingerSuspended;
+    /** Whether the relay has had enough traffic for a linger since it last stopped being busy. */
+    private boolean lingering;
     /** Whether the backstop has found rows since the relay last released the lock. */
     private boolean notificationMissed;
 
@@ -105,7 +114,16 @@ final class PollScheduler {
         if (pollState != PollState.AWAKE) {
             return settings.wakeMode() == WakeMode.NEVER ? Mode.POLLING : Mode.NOTIFIED;
         }
-        return isRecent(lastBusy, now) && load.share(now) >= BUSY_SHARE ? Mode.BUSY : Mode.POLLING;
+        return lingering || (isRecent(lastBusy, now) && load.share(now) >= BUSY_SHARE) ? Mode.BUSY : Mode.POLLING;
+    }
+
+    /** Sets whether the next pause is limited to {@link #LONGEST_PAUSE}. */
+    void setLingerSuspended(boolean suspended) {
+        lingerSuspended = suspended;
+    }
+
+    private Duration linger() {
+        return lingerSuspended ? Duration.ZERO : settings.relayLinger();
     }
 
     /** Records that the backstop found rows. Their appender may never notify, so the relay polls while rows arrive. */
@@ -113,18 +131,26 @@ final class PollScheduler {
         notificationMissed = true;
     }
 
-    /** Schedules the next poll after one that found rows. {@code full} is true if more may remain. */
-    NextStep afterRows(int rows, boolean full, long begun, long now) {
+    /**
+     * Schedules the next poll after one that found rows.
+     *
+     * @param transaction the publication's {@link Publication#next()}
+     * @param full whether more rows may remain
+     */
+    NextStep afterRows(int rows, long transaction, boolean full, long begun, long now) {
         boolean awake = pollState == PollState.AWAKE;
         // A poll that follows its signal at once finds one commit, however many rows that has.
         boolean batched = awake || begun - lastRows < load.cost();
-        load.record(batched ? rows : 1, now - begun, now);
+        load.record(batched ? rows : 1, transaction, now - begun, now);
         boolean unnotified = notificationMissed || (settings.wakeMode() == WakeMode.NEVER && isRecent(lastRows, now));
+        boolean frequent = (lingering && emptyPolls == 0) || begun - lastRows < linger().toNanos();
         lastRows = now;
-        if (full || unnotified || load.share(now) >= (awake ? BUSY_SHARE : WAKE_SHARE)) {
+        if (full || unnotified || frequent || load.share(now) >= (awake ? BUSY_SHARE : WAKE_SHARE)) {
             pollState = PollState.AWAKE;
             lastBusy = now;
+            lingering = true;
         }
+        lingering &= !linger().isZero();
         if (pollState == PollState.AWAKE) {
             emptyPolls = 0;
             wakes.hold(lane);
@@ -150,6 +176,7 @@ final class PollScheduler {
     }
 
     private NextStep awake(long now, boolean commitExpected) {
+        lingering &= !linger().isZero() && isRecent(lastBusy, now);
         boolean held = wakes.hold(lane);
         if (held && !isRecent(lastBusy, now)) {
             OptionalLong newHorizon = wakes.letGo(lane);
@@ -161,7 +188,7 @@ final class PollScheduler {
                 return NextStep.NOW;
             }
         }
-        if (commitExpected) {
+        if (commitExpected && !lingering) {
             return NextStep.after(HINT_POLL);
         }
         return isRecent(lastRows, now) ? pause(now) : backOff();
@@ -174,13 +201,20 @@ final class PollScheduler {
     /**
      * Returns the pause of an awake relay. It is proportional to the commit rate, so latency rises gradually. It is
      * longer where the relay would otherwise publish for over half of its time, or where most polls would be empty.
+     * From about 500 transactions a second it grows quadratically, up to {@link #SATURATED_PAUSE}.
      */
     private NextStep pause(long now) {
+        if (lingering) {
+            return NextStep.after(linger());
+        }
         double rate = load.commitsPerSecond(now);
         double proportional = LONGEST_PAUSE.toNanos() * (rate / FULL_RATE);
         double shortest = Math.max((double) load.cost(), 1e9 / (POLLS_PER_COMMIT * rate));
-        Duration longest = min(LONGEST_PAUSE, settings.pollInterval());
-        return NextStep.after(min(Duration.ofNanos((long) Math.max(proportional, shortest)), longest));
+        double moderate = Math.min(Math.max(proportional, shortest), (double) LONGEST_PAUSE.toNanos());
+        double saturation = lingerSuspended ? 0 : Math.min(1, load.transactionsPerSecond(now) / FULL_RATE);
+        double pause = Math.max(moderate, SATURATED_PAUSE.toNanos() * saturation * saturation);
+        Duration longest = settings.relayLinger().isZero() ? settings.pollInterval() : settings.relayLinger();
+        return NextStep.after(min(Duration.ofNanos((long) pause), longest));
     }
 
     private NextStep drowsy(Publication publication, boolean commitExpected) {

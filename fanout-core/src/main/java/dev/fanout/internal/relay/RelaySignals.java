@@ -2,6 +2,7 @@
 package dev.fanout.internal.relay;
 
 import dev.fanout.FanoutListener.WakeSource;
+import dev.fanout.internal.relay.PollScheduler.PollState;
 import dev.fanout.spi.Platform;
 import java.time.Duration;
 import java.util.Optional;
@@ -19,7 +20,7 @@ public final class RelaySignals {
 
     /** How a relay learns of the next commit. */
     enum Mode {
-        /** The relay polls soon, so it needs no signal. */
+        /** The relay collects a batch, so only a flush request causes an earlier poll. */
         BUSY,
         /** Appends do not notify, and the next poll may be far away. */
         POLLING,
@@ -33,13 +34,19 @@ public final class RelaySignals {
     private final AtomicLong signalled = new AtomicLong(NO_SIGNAL);
 
     private final AtomicBoolean commitPollScheduled = new AtomicBoolean();
+    private final AtomicBoolean flushRequested = new AtomicBoolean();
     private volatile long commitExpectedUntil;
+    private volatile long lingerSuspendedUntil;
     private volatile WakeSource lastSource = WakeSource.POLL;
     private volatile Mode mode = Mode.POLLING;
+
+    /** Whether every commit notifies the relay, including those of transactions that are already open. */
+    private volatile boolean asleep;
 
     RelaySignals(Platform platform) {
         this.platform = platform;
         this.commitExpectedUntil = platform.nanoTime();
+        this.lingerSuspendedUntil = commitExpectedUntil;
     }
 
     /**
@@ -73,6 +80,32 @@ public final class RelaySignals {
         return commitPollScheduled.getAndSet(true) ? Optional.empty() : Optional.of(PollScheduler.HINT_POLL);
     }
 
+    /**
+     * Ends the relay's wait, because a caller awaits a committed row. {@code docs/models/linger.py} checks every
+     * interleaving.
+     *
+     * @return whether to run a step now
+     */
+    public boolean requestFlush() {
+        // MUST precede reading the state, which enter() sets before it reads this flag.
+        flushRequested.set(true);
+        return !asleep;
+    }
+
+    /** Keeps the relay's pauses short for a time, because a caller awaits a row that a child has yet to forward. */
+    public void suspendLinger(Duration time) {
+        lingerSuspendedUntil = platform.nanoTime() + time.toNanos();
+    }
+
+    boolean isLingerSuspended() {
+        return platform.nanoTime() - lingerSuspendedUntil < 0;
+    }
+
+    /** Consumes the flush request, and returns whether it needs a poll. MUST precede that poll's snapshot. */
+    boolean takeFlush() {
+        return flushRequested.getAndSet(false) && !asleep;
+    }
+
     /** Records that a step has begun, so the next expected commit has to schedule another. */
     void onStep() {
         commitPollScheduled.set(false);
@@ -92,10 +125,11 @@ public final class RelaySignals {
         return mode;
     }
 
-    /** Sets the mode. Returns whether a step is due now, because a signal to the busy relay has requested none. */
-    boolean enter(Mode next) {
+    /** Sets the mode. Returns whether a step is due now, because a signal in the previous mode has requested none. */
+    boolean enter(Mode next, PollState state) {
         mode = next;
-        return next != Mode.BUSY && signalled.get() != NO_SIGNAL;
+        asleep = next == Mode.NOTIFIED && state == PollState.ASLEEP;
+        return (!asleep && flushRequested.get()) || (next != Mode.BUSY && signalled.get() != NO_SIGNAL);
     }
 
     /** Lets a signal end the long backoff that follows a failure. */

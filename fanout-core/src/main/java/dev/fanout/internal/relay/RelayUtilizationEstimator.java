@@ -22,6 +22,8 @@ final class RelayUtilizationEstimator {
     private long cost = MIN_COST;
     private double share;
     private double rate;
+    private double transactionRate;
+    private long lastTransaction;
     private long updatedAt;
 
     RelayUtilizationEstimator(Duration window, long now) {
@@ -29,15 +31,23 @@ final class RelayUtilizationEstimator {
         this.updatedAt = now;
     }
 
-    /** Records a publication that took {@code took} and covered about {@code commits} commits. */
-    void record(int commits, long took, long now) {
+    /** Records a publication that had the id {@code transaction}, took {@code took} and covered up to {@code commits} commits. */
+    void record(int commits, long transaction, long took, long now) {
         // The estimate falls fast and rises slowly, so that a garbage collection or a large batch does not count as
         // load.
         long change = took < cost ? (took - cost) / 2 : Math.min(took - cost, cost) / 8;
         cost = Math.max(MIN_COST, cost + change);
         share = Math.min(MAX_SHARE, share(now) + commits * (cost / window));
         rate = Math.min(MAX_RATE, commitsPerSecond(now) + commits * (1e9 / window));
+        long transactions = Math.max(1, Math.min(commits, transaction - lastTransaction - 1));
+        transactionRate = Math.min(MAX_RATE, transactionsPerSecond(now) + transactions * (1e9 / window));
+        lastTransaction = transaction;
         updatedAt = now;
+    }
+
+    /** Returns the commit rate, limited by the transaction ids used, so that large transactions do not inflate it. */
+    double transactionsPerSecond(long now) {
+        return transactionRate * decay(now);
     }
 
     long cost() {

@@ -18,9 +18,11 @@ import dev.fanout.spi.Outbox;
 import dev.fanout.spi.Outbox.Placed;
 import dev.fanout.spi.Outbox.Publication;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.UnreadableException;
 import dev.fanout.spi.Wakes;
+import dev.fanout.spi.internal.LogProbes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -55,6 +57,7 @@ public final class RelayWorker implements Worker {
     private final Lease lease;
     private final int lane;
     private final Outbox outbox;
+    private final @Nullable LogProbes probes;
     private final Wakes wakes;
     private final LogCache logCache;
     private final Settings settings;
@@ -95,21 +98,20 @@ public final class RelayWorker implements Worker {
     public RelayWorker(
             Lease lease,
             int lane,
-            Outbox outbox,
-            Wakes wakes,
+            Store<?> store,
             LogCache logCache,
             Settings settings,
-            Platform platform,
             FanoutListener listener,
             LeaseGuard leaseGuard,
             BooleanSupplier otherNodesAlive) {
         this.lease = lease;
         this.lane = lane;
-        this.outbox = outbox;
-        this.wakes = wakes;
+        this.outbox = store.outbox();
+        this.probes = store.extension(LogProbes.class).orElse(null);
+        this.wakes = store.wakes();
         this.logCache = logCache;
         this.settings = settings;
-        this.platform = platform;
+        this.platform = store.platform();
         this.listener = listener;
         this.leaseGuard = leaseGuard;
         this.otherNodesAlive = otherNodesAlive;
@@ -180,9 +182,9 @@ public final class RelayWorker implements Worker {
 
     private NextStep poll(CachedState state) {
         long begun = platform.nanoTime();
-        Poll poll = state.planner.plan(begun);
+        Poll poll = state.planner.plan(begun, () -> isBatchFull(state));
         if (poll == null) {
-            return state.planner.idle(begun);
+            return state.planner.idle(platform.nanoTime());
         }
         long clearCount = logCache.clearCount();
         Publication publication = publish(state, poll);
@@ -197,6 +199,12 @@ public final class RelayWorker implements Worker {
             storeFrontier(state);
         }
         return state.planner.onPublished(poll, publication, full, platform.nanoTime());
+    }
+
+    private boolean isBatchFull(CachedState state) {
+        return probes == null
+                ? outbox.waiting(lane) >= settings.slabRecords()
+                : probes.hasWaiting(lane, state.frontier.frontier(), settings.slabRecords());
     }
 
     /**

@@ -24,6 +24,7 @@ class PollSchedulerTest {
     private static final Publication NOTHING_RUNS = new Publication(List.of(), Long.MAX_VALUE, 0);
 
     private final Lane lane = new Lane();
+    private long transaction;
     private long now = 2 * LATE;
     private PollScheduler relay = new PollScheduler(Settings.defaults(), lane, 0, 0);
 
@@ -82,7 +83,7 @@ class PollSchedulerTest {
     void a_lone_append_does_not_take_the_lane() {
         fallAsleep();
 
-        relay.afterRows(1, false, 2 * LATE, 2 * LATE);
+        relay.afterRows(1, 0, false, 2 * LATE, 2 * LATE);
 
         assertThat(relay.pollState()).isEqualTo(PollScheduler.PollState.ASLEEP);
         assertThat(lane.held).isFalse();
@@ -112,7 +113,7 @@ class PollSchedulerTest {
         fallAsleep();
         publishForASecond(50, 1, 1000);
 
-        relay.afterRows(1, false, now, now + Duration.ofMillis(500).toNanos());
+        relay.afterRows(1, 0, false, now, now + Duration.ofMillis(500).toNanos());
 
         assertThat(relay.pollState()).isEqualTo(PollScheduler.PollState.ASLEEP);
     }
@@ -121,9 +122,9 @@ class PollSchedulerTest {
     @CsvSource({
         "200, 1200, 2.5",
         "400, 800, 2",
-        "800, 800, 4",
-        "1200, 500, 6",
-        "5000, 100, 8",
+        "800, 800, 6.25",
+        "1200, 500, 14",
+        "5000, 100, 25",
         "400, 5000, 5",
         "100, 20000, 8"
     })
@@ -132,6 +133,22 @@ class PollSchedulerTest {
 
         assertThat(publishForASecond(rate, 1, micros).nanos() / 1e6).isCloseTo(millis, withinPercentage(5));
         assertThat(relay.mode(now)).isEqualTo(RelaySignals.Mode.BUSY);
+    }
+
+    @Test
+    void large_transactions_at_a_moderate_rate_do_not_count_as_saturation() {
+        assertThat(publishForASecond(400, 20, 800)).isEqualTo(NextStep.after(PollScheduler.LONGEST_PAUSE));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"50, 50", "50, 5000", "3, 5000"})
+    void a_linger_replaces_the_pause_at_any_load_and_holds_the_wake_lock(int millis, int rate) {
+        Duration linger = Duration.ofMillis(millis);
+        relay = new PollScheduler(Settings.defaults().relayLinger(linger), lane, 0, 0);
+        fallAsleep();
+
+        assertThat(publishForASecond(rate, 1, 100)).isEqualTo(NextStep.after(linger));
+        assertThat(lane.held).isTrue();
     }
 
     @Test
@@ -186,7 +203,7 @@ class PollSchedulerTest {
     void a_full_slab_is_followed_by_a_look_at_once() {
         fallAsleep();
 
-        assertThat(relay.afterRows(4, true, 2 * LATE, 2 * LATE)).isEqualTo(NextStep.NOW);
+        assertThat(relay.afterRows(4, 0, true, 2 * LATE, 2 * LATE)).isEqualTo(NextStep.NOW);
         assertThat(relay.pollState()).isEqualTo(PollScheduler.PollState.AWAKE);
     }
 
@@ -205,7 +222,8 @@ class PollSchedulerTest {
     private NextStep publishForASecond(int rate, int rows, int micros) {
         NextStep last = NextStep.NOW;
         for (int i = 0; i < rate; i++) {
-            last = relay.afterRows(rows, false, now, now + micros * 1000L);
+            transaction += 2;
+            last = relay.afterRows(rows, transaction, false, now, now + micros * 1000L);
             now += Duration.ofSeconds(1).toNanos() / rate;
         }
         return last;

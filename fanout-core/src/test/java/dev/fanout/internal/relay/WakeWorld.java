@@ -155,7 +155,7 @@ final class WakeWorld implements Interleavings.World, Wakes {
     private void decide(boolean wake) {
         if (rows > 0) {
             // A full batch wakes the relay, as load does.
-            pollScheduler.afterRows(rows, wake, now, now);
+            pollScheduler.afterRows(rows, 0, wake, now, now);
             lastRows = wake ? now : lastRows;
         } else {
             pollScheduler.afterEmptyPoll(look, now, false);

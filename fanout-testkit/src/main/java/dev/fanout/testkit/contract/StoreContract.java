@@ -60,6 +60,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** The checks of a lingering relay and of merged checkpoints. */
+    @Nested
+    class Probing extends LogProbeContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** The queries of subscriptions. */
     @Nested
     class Subscribing extends LogHeadContract<T> {

@@ -3,11 +3,13 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.spi.Frontier;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Log;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.LogHeads;
+import dev.fanout.spi.internal.LogProbes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -19,7 +21,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Implements {@link Log} in memory. */
-final class MemoryLog implements Log, LogHeads {
+final class MemoryLog implements Log, LogHeads, LogProbes {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -129,6 +131,24 @@ final class MemoryLog implements Log, LogHeads {
                 .filter(row -> row.version() == version)
                 .findFirst()
                 .map(row -> row.event(storeConfig.codec())));
+    }
+
+    @Override
+    public boolean hasWaiting(int lane, Frontier frontier, int rows) {
+        return nodeConnection.read(() -> database.outbox.rows(lane, frontier).size() >= rows);
+    }
+
+    @Override
+    public boolean containsAll(StreamPartition partition, List<LogRecord> records) {
+        return nodeConnection.read(() -> records.stream()
+                .allMatch(record -> database.log
+                        .at(partition.stream(), partition.partition(), record.position())
+                        .filter(row -> row.committedAt().equals(record.committedAt())
+                                && row.event()
+                                        .id()
+                                        .event()
+                                        .equals(record.event().id()))
+                        .isPresent()));
     }
 
     @Override

@@ -36,6 +36,7 @@ import dev.fanout.spi.internal.FilterHistories;
 import dev.fanout.spi.internal.HistoryPolicies;
 import dev.fanout.spi.internal.ItemRetries;
 import dev.fanout.spi.internal.LogHeads;
+import dev.fanout.spi.internal.LogProbes;
 import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.RateLimitRecords;
 import dev.fanout.spi.internal.ScheduledRetries;
@@ -111,6 +112,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         extensions.register(FilterHistories.class, attachments);
         extensions.register(HistoryPolicies.class, history);
         extensions.register(LogHeads.class, log);
+        extensions.register(LogProbes.class, log);
         extensions.register(AcceptedLosses.class, new MemoryAcceptedLosses(database, nodeConnection));
         extensions.register(ItemRetries.class, new MemoryItemRetries(database, nodeConnection));
         extensions.register(ParkedSelections.class, parked);

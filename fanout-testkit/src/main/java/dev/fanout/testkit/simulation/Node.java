@@ -114,6 +114,7 @@ final class Node {
                 .slabRecords(options.slab())
                 .checkpointInterval(options.checkpointInterval())
                 .awakeFor(Duration.ofMillis(10))
+                .relayLinger(options.relayLinger())
                 .wakeMode(options.wakeMode())
                 .retryBackoff(Duration.ofMillis(100))
                 .retryBackoffCap(Duration.ofSeconds(2))

@@ -51,6 +51,7 @@ public record Options(
 
     private static final int[] SLAB_SIZES = {1, 2, 3, 8, 64};
     private static final int[] CHECKPOINT_MILLIS = {0, 200, 2_000, 5_000, 5_000, 10_000, 10_000};
+    private static final int[] LINGER_MILLIS = {0, 0, 50, 0, 5, 0, 200, 0, 50, 0, 1_000};
 
     /** Copies the collections, in an order that is the same in every process. */
     public Options {
@@ -184,6 +185,11 @@ public record Options(
      */
     Duration checkpointInterval() {
         return Duration.ofMillis(CHECKPOINT_MILLIS[Math.floorMod(seed, CHECKPOINT_MILLIS.length)]);
+    }
+
+    /** Returns the relay's linger. The number of choices shares no factor with that of the checkpoint intervals. */
+    Duration relayLinger() {
+        return Duration.ofMillis(LINGER_MILLIS[Math.floorMod(seed, LINGER_MILLIS.length)]);
     }
 
     boolean has(Fault fault) {

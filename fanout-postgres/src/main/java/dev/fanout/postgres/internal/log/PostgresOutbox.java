@@ -330,11 +330,11 @@ public final class PostgresOutbox implements Outbox {
         }
     }
 
-    private static long[] lows(Frontier frontier) {
+    static long[] lows(Frontier frontier) {
         return frontier.missing().stream().mapToLong(Range::from).toArray();
     }
 
-    private static long[] highs(Frontier frontier) {
+    static long[] highs(Frontier frontier) {
         return frontier.missing().stream().mapToLong(Range::to).toArray();
     }
 }

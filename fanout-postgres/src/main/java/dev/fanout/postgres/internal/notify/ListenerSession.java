@@ -59,11 +59,10 @@ final class ListenerSession implements AutoCloseable {
     record Notice(String channel, String payload) {}
 
     /**
-     * Returns the distinct notifications received, waiting at most {@code wait} for the first. Zero does not block.
+     * Returns the distinct notifications received, waiting at most {@code wait} for the first. It MUST be positive.
      */
     List<Notice> receive(Duration wait) throws SQLException {
-        PGNotification[] notifications =
-                wait.isZero() ? driver.getNotifications() : driver.getNotifications(Math.toIntExact(wait.toMillis()));
+        PGNotification[] notifications = driver.getNotifications(Math.toIntExact(wait.toMillis()));
         if (notifications == null || notifications.length == 0) {
             return List.of();
         }

@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
  * The thread that owns the LISTEN connection and the wake locks, from {@link #start} to {@link #stop}.
  *
  * <p>While no wake lock is held or requested, the thread is <i>idle</i>: it blocks in the driver for {@link #IDLE_WAIT}
- * at a time, which sends nothing. Otherwise it is <i>busy</i>: it waits for lock requests and checks the socket every
- * {@link #BUSY_WAIT}, so that releasing a lock takes one round trip and no delay. An idle thread sees a lock request
+ * at a time, which sends nothing. Otherwise it is <i>busy</i>: it blocks for only {@link #BUSY_WAIT}, so that it
+ * releases a lock soon. Either way it dispatches a notification immediately. The thread sees a lock request
  * only when its wait ends. Under load, when it matters that appends stop notifying, the next notification ends it.
  *
  * <p>Invariants: LISTEN completes before the {@link Hearer} is notified of the connection. When a connection ends, all
@@ -222,7 +222,7 @@ final class NotificationListener implements Runnable {
         return new ListenerSession(connection, storeContext.statements(), names, List.copyOf(channels.keySet()));
     }
 
-    /** Runs one iteration: processes lock requests, dispatches notifications, pings, and waits if busy. */
+    /** Runs one iteration: processes lock requests, waits for notifications, dispatches them, and pings. */
     private void serve(ListenerSession open) throws SQLException, InterruptedException {
         for (int lane : wakeLockRequests.lanesToRelease()) {
             wakeLockRequests.onReleased(lane, open.unlock(lane));
@@ -230,12 +230,8 @@ final class NotificationListener implements Runnable {
         for (int lane : wakeLockRequests.lanesToAcquire()) {
             tryAcquire(open, lane);
         }
-        boolean busy = busy();
-        dispatch(open.receive(busy ? Duration.ZERO : IDLE_WAIT));
+        dispatch(open.receive(busy() ? BUSY_WAIT : IDLE_WAIT));
         open.pingAfter(PING_INTERVAL);
-        if (busy) {
-            wakeLockRequests.await(BUSY_WAIT);
-        }
     }
 
     private boolean busy() {

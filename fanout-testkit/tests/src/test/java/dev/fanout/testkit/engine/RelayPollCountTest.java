@@ -67,10 +67,10 @@ class RelayPollCountTest {
         for (int i = 0; i < 2000; i++) {
             append(true, Duration.ofNanos(500_000));
         }
-        platform.pass(Duration.ofMillis(20));
+        platform.pass(Duration.ofMillis(30));
 
         assertThat(deliveries.count()).isEqualTo(2000);
-        assertThat(polls).isLessThan(400);
+        assertThat(polls).isLessThan(200);
     }
 
     @Test

@@ -12,6 +12,7 @@ import dev.fanout.spi.internal.ErasureEvidence;
 import dev.fanout.spi.internal.FilterHistories;
 import dev.fanout.spi.internal.HistoryPolicies;
 import dev.fanout.spi.internal.LogHeads;
+import dev.fanout.spi.internal.LogProbes;
 import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.RateLimitRecords;
 import dev.fanout.spi.internal.ScheduledRetries;
@@ -40,6 +41,7 @@ class UnreliableStoreTest {
                         FilterHistories.class,
                         HistoryPolicies.class,
                         LogHeads.class,
+                        LogProbes.class,
                         ParkedSelections.class,
                         RateLimitRecords.class,
                         ScheduledRetries.class,

@@ -29,6 +29,7 @@ import org.springframework.util.unit.DataSize;
  * @param shutdownTimeout Time that running deliveries get to finish when the application context stops.
  * @param pollInterval Interval at which the relay polls without a notification. Bounds the delay after a lost notification.
  * @param awakeFor Time for which the relay keeps polling after the last event before it waits for a notification.
+ * @param relayLinger Time that the relay may wait to fill a batch, at most 10 seconds. With zero, the load decides.
  * @param wakeMode When an append notifies the relay. Use "never" with XA transactions.
  * @param reconcileInterval Interval at which a node checks which partitions it should run.
  * @param heartbeatInterval Interval between heartbeats of a node. At most a third of the lease length.
@@ -67,6 +68,7 @@ public record FanoutProperties(
         @DefaultValue("30s") Duration shutdownTimeout,
         @DefaultValue("1s") Duration pollInterval,
         @DefaultValue("100ms") Duration awakeFor,
+        @DefaultValue("0ms") Duration relayLinger,
         @DefaultValue("adaptive") WakeMode wakeMode,
         @DefaultValue("1s") Duration reconcileInterval,
         @DefaultValue("2s") Duration heartbeatInterval,

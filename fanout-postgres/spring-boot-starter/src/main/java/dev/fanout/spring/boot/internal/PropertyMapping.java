@@ -80,6 +80,7 @@ public final class PropertyMapping {
                 .set("heartbeat-interval", from.heartbeatInterval(), PropertyMapping::heartbeatInterval)
                 .set("poll-interval", from.pollInterval(), Settings::pollInterval)
                 .set("awake-for", from.awakeFor(), Settings::awakeFor)
+                .set("relay-linger", from.relayLinger(), Settings::relayLinger)
                 .set("wake-mode", from.wakeMode(), Settings::wakeMode)
                 .set("reconcile-interval", from.reconcileInterval(), Settings::reconcileInterval)
                 .set("slab-records", from.slabRecords(), Settings::slabRecords)

@@ -76,17 +76,23 @@ final class Application implements AutoCloseable {
 
     private final DataSource dataSource;
     private final int partitions;
-    private final int batchSize;
+    private final Settings settings;
     private final boolean byTenant;
     private final Deque<Fanout<Connection>> nodes = new ArrayDeque<>();
     private final List<ChildSpec<Connection>> lateChildren = new ArrayList<>();
     private int release;
 
-    Application(DataSource dataSource, int partitions, int batchSize, boolean byTenant, HistoryPolicy history) {
+    Application(
+            DataSource dataSource,
+            int partitions,
+            int batchSize,
+            Duration relayLinger,
+            boolean byTenant,
+            HistoryPolicy history) {
         this.history = history;
         this.dataSource = dataSource;
         this.partitions = partitions;
-        this.batchSize = batchSize;
+        this.settings = SETTINGS.slabRecords(batchSize).relayLinger(relayLinger);
         this.byTenant = byTenant;
         stores.put("all-0", DerivedStore.of(entity -> true));
         stores.put("orders", DerivedStore.selfGated(ofType("order")));
@@ -123,9 +129,8 @@ final class Application implements AutoCloseable {
         String formerName = "all-" + release;
         String name = "all-" + ++release;
         stores.put(name, stores.remove(formerName));
-        FanoutBuilder<Connection> builder = Fanout.builder(PostgresStore.of(dataSource))
-                .settings(SETTINGS.slabRecords(batchSize))
-                .nodeName("release-" + release);
+        FanoutBuilder<Connection> builder =
+                Fanout.builder(PostgresStore.of(dataSource)).settings(settings).nodeName("release-" + release);
         builder.stream(
                 STREAM,
                 s -> s.entities("order", "customer")

@@ -83,6 +83,7 @@ final class Scenario implements AutoCloseable {
                 database.pool(8),
                 1 + random.nextInt(3),
                 pick(List.of(3, 16, 4_096)),
+                Duration.ofMillis(seed % 2 == 0 ? 0 : 50),
                 random.nextInt(4) == 0,
                 POLICIES.get(Math.floorMod(seed, POLICIES.size())));
         this.oracle = new Oracle(application, primary);

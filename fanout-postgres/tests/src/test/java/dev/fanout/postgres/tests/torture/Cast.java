@@ -61,8 +61,13 @@ final class Cast {
         EffectFile chronicle = new EffectFile(directory, "chronicle", recorder.node());
         EffectFile later = new EffectFile(directory, "later", recorder.node());
         EffectFile index = new EffectFile(directory, "index", recorder.node());
-        return Engines.on(source, PARTITIONS).nodeName(recorder.node()).listener(recorder).stream(
-                        COPIES, stream -> stream.partitions(PARTITIONS_OF_COPIES))
+        // About half of the nodes linger, so the lane moves between relays of both kinds.
+        Duration linger = Duration.ofMillis(recorder.node().hashCode() % 2 == 0 ? 0 : 50);
+        return Engines.on(source, PARTITIONS)
+                .settings(Engines.BRISK.relayLinger(linger))
+                .nodeName(recorder.node())
+                .listener(recorder)
+                .stream(COPIES, stream -> stream.partitions(PARTITIONS_OF_COPIES))
                 .child(
                         "chronicle",
                         child -> child.of(Engines.STREAM)

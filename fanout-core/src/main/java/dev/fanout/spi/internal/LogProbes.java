@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spi.internal;
+
+import dev.fanout.spi.Frontier;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.StreamPartition;
+import java.util.List;
+
+/** Checks the outbox and the log without reading payloads. Each check is one read-only statement. */
+public interface LogProbes {
+
+    /** Returns whether at least {@code rows} committed rows wait beyond a lane's frontier. */
+    boolean hasWaiting(int lane, Frontier frontier, int rows);
+
+    /** Returns whether the log holds each of the records at its position, with the same event and publication time. */
+    boolean containsAll(StreamPartition partition, List<LogRecord> records);
+}

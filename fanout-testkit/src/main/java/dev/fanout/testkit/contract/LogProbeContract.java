@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.contract;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.fanout.spi.Frontier;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.internal.LogProbes;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests {@code LogProbes}. */
+abstract class LogProbeContract<T> extends AttachmentFixture<T> {
+
+    private LogProbes probes;
+
+    @BeforeEach
+    void requireSupport() {
+        assumeTrue(store.extension(LogProbes.class).isPresent(), "the store does not implement LogProbes");
+        probes = store.extension(LogProbes.class).orElseThrow();
+    }
+
+    @Test
+    void rows_count_above_the_mark_and_in_the_gaps_of_their_lane() throws Exception {
+        appended(AppendBuilder.to("1").event(route(assets(0))));
+        appended(AppendBuilder.to("2").event(route(assets(0))));
+        long far = Long.MAX_VALUE / 2;
+
+        for (Frontier frontier : List.of(Frontier.START, new Frontier(far, List.of(new Frontier.Range(1, far - 1))))) {
+            assertThat(probes.hasWaiting(PollBuilder.LANE, frontier, 2)).isTrue();
+            assertThat(probes.hasWaiting(PollBuilder.LANE, frontier, 3)).isFalse();
+            assertThat(probes.hasWaiting(PollBuilder.LANE + 1, frontier, 1)).isFalse();
+        }
+        assertThat(probes.hasWaiting(PollBuilder.LANE, new Frontier(far, List.of()), 1))
+                .isFalse();
+    }
+
+    @Test
+    void a_record_matches_only_with_its_position_time_and_event() throws Exception {
+        publishThree();
+        List<LogRecord> records = read(assets(0));
+        LogRecord first = records.get(0);
+
+        assertThat(probes.containsAll(assets(0), records)).isTrue();
+        assertThat(probes.containsAll(assets(1), records)).isFalse();
+        assertThat(List.of(
+                        new LogRecord(3, first.committedAt(), first.entityNo(), first.size(), first.event()),
+                        new LogRecord(
+                                0, first.committedAt().plusNanos(1_000), first.entityNo(), first.size(), first.event()),
+                        new LogRecord(
+                                0,
+                                first.committedAt(),
+                                first.entityNo(),
+                                first.size(),
+                                records.get(1).event())))
+                .noneMatch(changed -> probes.containsAll(assets(0), List.of(changed, records.get(2))));
+    }
+}
