@@ -55,7 +55,7 @@ final class AwaitFigure implements Figure {
                 FanoutWay remote = new FanoutWay(Address.of(database), 1, settings, true);
                 Delivery delivery = local.deliver((entity, version) -> {});
                 Appender other = local.appender()) {
-            int events = PacedFigure.warmUp(bench, database, other, PacedFigure.warmUpEntities(bench));
+            int events = PacedFigure.warmUp(bench, database, other, 1);
             Bench.await("the warm-up", delivery::acknowledged, events);
             for (String node : List.of("local", "remote")) {
                 try (FanoutAppender caller = (node.equals("local") ? local : remote).appender()) {

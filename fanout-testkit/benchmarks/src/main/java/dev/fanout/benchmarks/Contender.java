@@ -17,7 +17,7 @@ interface Contender {
         return on(address, 1);
     }
 
-    /** Returns the size of a backlog or warm-up. A contender reduces it if it would take minutes. */
+    /** Returns the size of a backlog. A contender reduces it if it would take minutes. */
     default int limit(int events, int consumers) {
         return events;
     }

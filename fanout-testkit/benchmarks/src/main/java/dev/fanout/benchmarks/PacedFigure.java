@@ -68,11 +68,10 @@ final class PacedFigure implements Figure {
     static Map<Metric, Double> run(Bench bench, Contender contender, int consumers, int rate, Duration time)
             throws SQLException {
         Arrivals arrivals = new Arrivals(consumers);
-        int entities = contender.limit(warmUpEntities(bench), consumers);
         return bench.fresh(contender, consumers, (way, database) -> {
             if (contender == ROWS_BY_HAND) {
                 try (Appender appender = way.appender()) {
-                    warmUp(bench, database, appender, entities);
+                    warmUp(bench, database, appender, consumers);
                     double before = bench.serverCpuMillis();
                     int events = append(appender, rate, time).size();
                     return Map.of(Metric.SERVER_CPU, (bench.serverCpuMillis() - before) / events);
@@ -81,7 +80,7 @@ final class PacedFigure implements Figure {
             try (Delivery delivery = way.deliver(arrivals);
                     Appender appender = way.appender()) {
                 Bench.await("a consumer that is ready", () -> delivery.readyAt() != 0);
-                int earlier = warmUp(bench, database, appender, entities);
+                int earlier = warmUp(bench, database, appender, consumers);
                 Bench.await("the warm-up", arrivals::completed, earlier);
                 double before = bench.serverCpuMillis();
                 Duration jvmBefore = Bench.jvmCpu();
@@ -108,14 +107,16 @@ final class PacedFigure implements Figure {
         });
     }
 
-    static int warmUpEntities(Bench bench) {
-        return Math.min(Payloads.ENTITIES, 20 * bench.form().warmUpSamples());
-    }
-
-    /** Appends once to every entity, so that entities exist and statements are prepared. Returns the event count. */
-    static int warmUp(Bench bench, TestDatabase database, Appender appender, int entities) throws SQLException {
-        for (int entity = 0; entity < entities; entity++) {
-            appender.append(Payloads.entity(entity), Payloads.document());
+    /**
+     * Appends once to every entity, so that entities exist and statements are prepared. With several consumers, a slow
+     * contender stops early. Returns the event count.
+     */
+    static int warmUp(Bench bench, TestDatabase database, Appender appender, int consumers) throws SQLException {
+        int all = Math.min(Payloads.ENTITIES, 20 * bench.form().warmUpSamples());
+        long deadline = System.nanoTime() + bench.form().comparison().paced().toNanos();
+        int entities = 0;
+        while (entities < all && (consumers == 1 || System.nanoTime() - deadline < 0)) {
+            appender.append(Payloads.entity(entities++), Payloads.document());
         }
         // Autovacuum would do this in a running service. The hand-written loop's join needs the statistics.
         database.execute(Sql.named("analyze"));
@@ -145,10 +146,7 @@ final class PacedFigure implements Figure {
             try (Way way = FANOUT.on(Address.of(database));
                     Delivery delivery = way.deliver((entity, version) -> {});
                     Appender appender = way.appender()) {
-                Bench.await(
-                        "the warm-up",
-                        delivery::acknowledged,
-                        warmUp(bench, database, appender, warmUpEntities(bench)));
+                Bench.await("the warm-up", delivery::acknowledged, warmUp(bench, database, appender, 1));
                 database.execute(Sql.named("reset-statement-counts"));
                 int events = append(
                                 appender, LOW_RATE, bench.form().comparison().paced())

@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.benchmarks;
 
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * Starts and stops a peer's independent consumers together. To exclude start-up time, the group is ready only when all
- * of them are, or when one receives an event.
+ * Starts and stops a peer's independent consumers together. Starting 32 takes seconds, which a drain must not include,
+ * so each waits at its first event until all are ready.
  */
 final class ConsumerGroup implements Way.Delivery {
 
@@ -22,42 +25,72 @@ final class ConsumerGroup implements Way.Delivery {
 
         boolean ready();
 
+        /** Signals that all consumers are ready. May be called repeatedly. */
+        default void release() {}
+
         long acknowledged();
 
         void close();
     }
 
     private final AtomicLong readyAt = new AtomicLong();
-    private final List<Member> members;
+    private final Set<Integer> readyConsumers = ConcurrentHashMap.newKeySet();
+    private final CompletableFuture<Void> allReady = new CompletableFuture<>();
+    private final List<Member> members = new ArrayList<>();
 
-    private ConsumerGroup(int consumers, Way.Handler handler, BiFunction<Integer, Way.Handler, Member> factory) {
-        Way.Handler marking = (entity, version) -> {
-            markReady();
-            handler.handle(entity, version);
-        };
-        this.members = IntStream.range(0, consumers)
-                .mapToObj(consumer -> factory.apply(consumer, marking))
-                .toList();
-    }
+    private ConsumerGroup() {}
 
     static ConsumerGroup start(int consumers, Way.Handler handler, BiFunction<Integer, Way.Handler, Member> factory) {
-        ConsumerGroup group = new ConsumerGroup(consumers, handler, factory);
+        ConsumerGroup group = new ConsumerGroup();
+        for (int consumer = 0; consumer < consumers; consumer++) {
+            group.members.add(factory.apply(consumer, group.gated(consumer, handler)));
+        }
         try {
-            group.inParallel(Member::start);
-            group.members.forEach(member -> Bench.await("a consumer that is ready", member::ready));
+            group.startMembers();
         } catch (RuntimeException e) {
             try (group) {
                 throw e;
             }
         }
-        group.markReady();
         return group;
     }
 
-    private void markReady() {
-        if (readyAt.get() == 0) {
-            readyAt.compareAndSet(0, System.nanoTime());
+    private Way.Handler gated(int consumer, Way.Handler handler) {
+        return (entity, version) -> {
+            if (!allReady.isDone()) {
+                markReady(consumer);
+                allReady.join();
+            }
+            handler.handle(entity, version);
+        };
+    }
+
+    private void startMembers() {
+        try {
+            inParallel(Member::start);
+            IntStream.range(0, members.size()).forEach(consumer -> {
+                Bench.await(
+                        "a consumer that is ready",
+                        () -> readyConsumers.contains(consumer)
+                                || members.get(consumer).ready());
+                markReady(consumer);
+            });
+        } finally {
+            release();
         }
+    }
+
+    private void markReady(int consumer) {
+        readyConsumers.add(consumer);
+        if (readyConsumers.size() == members.size()) {
+            release();
+        }
+    }
+
+    private void release() {
+        readyAt.compareAndSet(0, System.nanoTime());
+        allReady.complete(null);
+        members.forEach(Member::release);
     }
 
     @Override

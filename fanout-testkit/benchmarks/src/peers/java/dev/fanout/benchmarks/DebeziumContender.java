@@ -71,7 +71,7 @@ final class DebeziumContender implements Contender {
             createSlots();
             return ConsumerGroup.start(consumers, handler, (consumer, to) -> {
                 String slot = slots.get(consumer);
-                return new DebeziumDelivery(address, slot, () -> isActive(slot), to);
+                return new DebeziumDelivery(address, slot, consumers == 1, () -> isActive(slot), to);
             });
         }
 

@@ -33,11 +33,12 @@ final class DebeziumDelivery implements ConsumerGroup.Member {
     private final Path offsets;
     private final DebeziumEngine<ChangeEvent<SourceRecord, SourceRecord>> engine;
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
+    private final CompletableFuture<Void> released = new CompletableFuture<>();
     private final AtomicLong acknowledged = new AtomicLong();
     private volatile boolean closing;
     private final BooleanSupplier streaming;
 
-    DebeziumDelivery(Address address, String slot, BooleanSupplier streaming, Way.Handler handler) {
+    DebeziumDelivery(Address address, String slot, boolean alone, BooleanSupplier streaming, Way.Handler handler) {
         this.handler = handler;
         this.streaming = streaming;
         try {
@@ -45,8 +46,12 @@ final class DebeziumDelivery implements ConsumerGroup.Member {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+        Properties settings = settings(address, slot, offsets);
+        if (!alone) {
+            DebeziumStartGate.install(settings, slot, released);
+        }
         this.engine = DebeziumEngine.create(Connect.class)
-                .using(settings(address, slot, offsets))
+                .using(settings)
                 .using(OffsetCommitPolicy.always())
                 .using((success, message, error) -> {
                     // An engine that is closed during a batch fails because its own executor rejects the rest.
@@ -63,6 +68,11 @@ final class DebeziumDelivery implements ConsumerGroup.Member {
     @Override
     public void start() {
         new Thread(engine, "debezium-engine").start();
+    }
+
+    @Override
+    public void release() {
+        released.complete(null);
     }
 
     private static Properties settings(Address address, String slot, Path offsets) {
