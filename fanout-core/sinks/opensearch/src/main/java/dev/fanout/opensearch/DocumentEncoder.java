@@ -9,7 +9,7 @@ import dev.fanout.Event;
 import dev.fanout.FanoutException;
 import dev.fanout.Payload;
 import jakarta.json.JsonObject;
-import jakarta.json.JsonObjectBuilder;
+import jakarta.json.JsonValue;
 import jakarta.json.stream.JsonGenerator;
 import jakarta.json.stream.JsonParser;
 import java.io.StringReader;
@@ -28,6 +28,13 @@ final class DocumentEncoder {
     static final String METADATA = "fanout";
 
     static final int MAX_ID_BYTES = 512;
+
+    private static final Stamp.Path METADATA_PATH = Stamp.Path.ROOT.field(METADATA);
+    private static final Stamp.Path TENANT_PATH = METADATA_PATH.field("tenant");
+    private static final Stamp.Path TYPE_PATH = METADATA_PATH.field("type");
+    private static final Stamp.Path ID_PATH = METADATA_PATH.field("id");
+    private static final Stamp.Path SINK_PATH = METADATA_PATH.field(DocumentKeys.SINK);
+    private static final Stamp.Path DELETED_PATH = METADATA_PATH.field("deleted");
 
     private final Function<? super Event, ? extends @Nullable Object> function;
     private final JsonpMapper mapper;
@@ -69,39 +76,46 @@ final class DocumentEncoder {
 
     /** Null content gives a tombstone. */
     EncodedDocument encode(EntityRef entity, long gateVersion, @Nullable String content) {
-        JsonObject metadata = metadata(entity, content == null);
+        boolean isTombstone = content == null;
         String json = content == null ? "{}" : content;
-        long checksum = Stamp.checksum(parse(json)) + checksum(metadata);
+        long checksum = Stamp.checksum(parse(json)) + metadataChecksum(entity, isTombstone);
         String fields = fields(json);
-        String rest = metadata.toString().substring(1) + (fields.isEmpty() ? "" : ",") + fields + "}\n";
-        return new EncodedDocument(
-                fields(keys.address(entity).build().toString()),
-                keys.routing(entity),
-                gateVersion,
-                content == null,
-                checksum,
-                rest.getBytes(UTF_8));
+        String rest = metadata(entity, isTombstone) + (fields.isEmpty() ? "}" : "},") + fields + "}\n";
+        String id = keys.id(entity);
+        String routing = keys.routing(entity);
+        String address = "\"_id\":" + quoted(id) + (routing == null ? "" : ",\"routing\":" + quoted(routing));
+        return new EncodedDocument(address, routing, gateVersion, isTombstone, checksum, rest.getBytes(UTF_8));
     }
 
-    /** Returns the share of the sink's own fields in a document's checksum. */
+    /** Returns the share of the sink's own fields in a document's checksum. MUST cover the same fields as {@link #metadata}. */
     long metadataChecksum(EntityRef entity, boolean isTombstone) {
-        return checksum(metadata(entity, isTombstone));
-    }
-
-    private static long checksum(JsonObject metadata) {
-        return Stamp.checksum(JSON.createObjectBuilder().add(METADATA, metadata).build());
-    }
-
-    private JsonObject metadata(EntityRef entity, boolean isTombstone) {
-        JsonObjectBuilder builder = JSON.createObjectBuilder()
-                .add("tenant", entity.tenant())
-                .add("type", entity.type())
-                .add("id", entity.id());
         String sink = keys.sink();
-        if (sink != null) {
-            builder.add(DocumentKeys.SINK, sink);
+        return METADATA_PATH.checksum(JsonValue.EMPTY_JSON_OBJECT)
+                + TENANT_PATH.checksum(entity.tenant())
+                + TYPE_PATH.checksum(entity.type())
+                + ID_PATH.checksum(entity.id())
+                + (sink == null ? 0 : SINK_PATH.checksum(sink))
+                + (isTombstone ? DELETED_PATH.checksum(JsonValue.TRUE) : 0);
+    }
+
+    /** Returns the sink's own fields without braces. A JSON generator would cost more than parsing a small document. */
+    private String metadata(EntityRef entity, boolean isTombstone) {
+        String sink = keys.sink();
+        return "\"tenant\":" + quoted(entity.tenant())
+                + ",\"type\":" + quoted(entity.type())
+                + ",\"id\":" + quoted(entity.id())
+                + (sink == null ? "" : ",\"" + DocumentKeys.SINK + "\":" + quoted(sink))
+                + (isTombstone ? ",\"deleted\":true" : "");
+    }
+
+    private static String quoted(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            if (c < ' ' || c == '"' || c == '\\') {
+                return JSON.createValue(text).toString();
+            }
         }
-        return (isTombstone ? builder.add("deleted", true) : builder).build();
+        return '"' + text + '"';
     }
 
     /** A digest has no colon, so it cannot equal a readable id. */
@@ -156,8 +170,10 @@ final class DocumentEncoder {
         if (document == null) {
             throw new InvalidDocumentException("is not a JSON object");
         }
-        if (document.keySet().stream().anyMatch(DocumentEncoder::isReserved)) {
-            throw new InvalidDocumentException("has the reserved field '" + METADATA + "'");
+        for (String field : document.keySet()) {
+            if (isReserved(field)) {
+                throw new InvalidDocumentException("has the reserved field '" + METADATA + "'");
+            }
         }
         return document;
     }

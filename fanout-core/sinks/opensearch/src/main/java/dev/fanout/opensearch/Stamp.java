@@ -54,6 +54,24 @@ record Stamp(long gateVersion, long documentVersion, long checksum) {
         return sum(0, document);
     }
 
+    /** The position of a field. It computes the field's share of a checksum without building the document. */
+    record Path(long seed) {
+
+        static final Path ROOT = new Path(0);
+
+        Path field(String name) {
+            return new Path(hash(seed, name));
+        }
+
+        long checksum(JsonValue value) {
+            return hash(seed, value);
+        }
+
+        long checksum(String value) {
+            return hashString(seed, value);
+        }
+    }
+
     private static long sum(long path, JsonObject object) {
         long sum = 0;
         for (Map.Entry<String, JsonValue> field : object.entrySet()) {
@@ -74,12 +92,16 @@ record Stamp(long gateVersion, long documentVersion, long checksum) {
             return hash;
         }
         if (value instanceof JsonString text) {
-            return hash(path + 1, text.getString());
+            return hashString(path, text.getString());
         }
         if (value instanceof JsonNumber number && !number.isIntegral()) {
             return mix(path + Double.doubleToLongBits(number.doubleValue()));
         }
         return hash(path + 2, value.toString());
+    }
+
+    private static long hashString(long path, String value) {
+        return hash(path + 1, value);
     }
 
     /** FNV-1a over the characters. */
