@@ -99,6 +99,9 @@
               <classpathScope>${bench.scope}</classpathScope>
               <arguments>
                 <argument>-Dorg.slf4j.simpleLogger.defaultLogLevel=warn</argument>
+                <!-- The clients log every failed attempt while the broker starts or creates a topic. -->
+                <argument>-Dorg.slf4j.simpleLogger.log.org.apache.kafka.clients.NetworkClient=error</argument>
+                <argument>-Dorg.slf4j.simpleLogger.log.org.apache.kafka.clients.admin=off</argument>
                 <argument>-Dbench.peers=${bench.peers}</argument>
                 <argument>-Dbench.audit.sizes=${bench.audit.sizes}</argument>
                 <argument>-Dbench.consumers.counts=${bench.consumers.counts}</argument>

@@ -18,7 +18,7 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 /** A topic of three partitions. The plain producer has the sink's settings. */
 public final class KafkaTarget implements SinkTarget {
 
-    private final Broker broker = Broker.start();
+    private final Broker broker = Broker.shared();
     private String topic;
     private AutoCloseable sender;
 
@@ -92,6 +92,6 @@ public final class KafkaTarget implements SinkTarget {
 
     @Override
     public void stop() {
-        broker.close();
+        broker.kill();
     }
 }
