@@ -4,6 +4,7 @@ package dev.fanout.internal.cursor;
 import dev.fanout.internal.delivery.BatchPlan;
 import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.PendingCheckpoint;
+import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.runtime.BackgroundCall;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
@@ -11,7 +12,6 @@ import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.Log;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.StreamPartition;
@@ -47,7 +47,7 @@ final class CursorCheckpointer<T> {
 
     private final CursorState<T> cursorState;
     private final CheckpointScheduler scheduler;
-    private final Log log;
+    private final CursorStoreAccess<T> storeAccess;
     private final StreamPartition partition;
     private final Platform platform;
     private final BiConsumer<Advance, List<LogRecord>> onCheckpoint;
@@ -65,14 +65,14 @@ final class CursorCheckpointer<T> {
     CursorCheckpointer(
             CursorState<T> cursorState,
             CheckpointScheduler scheduler,
-            Log log,
+            CursorStoreAccess<T> storeAccess,
             StreamPartition partition,
             Platform platform,
             BiConsumer<Advance, List<LogRecord>> onCheckpoint,
             Runnable invalidate) {
         this.cursorState = cursorState;
         this.scheduler = scheduler;
-        this.log = log;
+        this.storeAccess = storeAccess;
         this.partition = partition;
         this.platform = platform;
         this.onCheckpoint = onCheckpoint;
@@ -194,7 +194,7 @@ final class CursorCheckpointer<T> {
     }
 
     private Advance write(PendingCheckpoint pending) {
-        Advance checkpoint = pending.build(log, partition);
+        Advance checkpoint = pending.build(storeAccess, partition);
         cursorState.writeWithoutCaching(checkpoint);
         onCheckpoint.accept(checkpoint, pending.acknowledged());
         return checkpoint;

@@ -179,7 +179,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         this.checkpointer = new CursorCheckpointer<>(
                 cursorState,
                 new CheckpointScheduler(attachment.child(), batchSizer, cursorContext, signal),
-                cursorStoreAccess.log(),
+                cursorStoreAccess,
                 partition,
                 platform,
                 onCheckpoint,

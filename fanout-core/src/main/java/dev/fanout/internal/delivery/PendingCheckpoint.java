@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.delivery;
 
+import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Log;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.StreamPartition;
 import java.time.Duration;
@@ -75,8 +75,8 @@ public final class PendingCheckpoint {
         return latest.to().position() - from.position() >= batchSizer.records() || bytes >= batchSizer.bytes();
     }
 
-    /** Builds the merged checkpoint. Reads the log if it covers several batches. */
-    public Advance build(Log log, StreamPartition partition) {
+    /** Builds the merged checkpoint. Queries the log if it covers several batches. */
+    public Advance build(CursorStoreAccess<?> store, StreamPartition partition) {
         return new Advance(
                 latest.lease(),
                 latest.attachment(),
@@ -87,7 +87,7 @@ public final class PendingCheckpoint {
                 passed,
                 latest.parking(),
                 List.of(),
-                recordToVerify(log, partition));
+                recordToVerify(store, partition));
     }
 
     /**
@@ -95,15 +95,21 @@ public final class PendingCheckpoint {
      * batch. MUST check every batch: if a server crash undid a publication between two batches, the last record is
      * valid, but undelivered events may hold the positions of the earlier batch.
      */
-    private Optional<LogRecord> recordToVerify(Log log, StreamPartition partition) {
+    private Optional<LogRecord> recordToVerify(CursorStoreAccess<?> store, StreamPartition partition) {
         if (batchEnds.size() < 2) {
             return batchEnds.stream().findFirst();
         }
         int last = batchEnds.size() - 1;
+        if (store.logProbes()
+                .filter(probes -> probes.containsAll(partition, batchEnds.subList(0, last)))
+                .isPresent()) {
+            return Optional.of(batchEnds.get(last));
+        }
         long first = batchEnds.get(0).position();
         int count = (int) (batchEnds.get(last - 1).position() - first + 1);
         NavigableMap<Long, LogRecord> stored = new TreeMap<>();
-        log.read(partition, first, count, Integer.MAX_VALUE, Duration.ZERO)
+        store.log()
+                .read(partition, first, count, Integer.MAX_VALUE, Duration.ZERO)
                 .records()
                 .forEach(record -> stored.put(record.position(), record));
         for (int i = last - 1; i >= 0 && !stored.isEmpty(); i--) {

@@ -8,6 +8,7 @@ import dev.fanout.spi.Queues;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.ErasureEvidence;
 import dev.fanout.spi.internal.LogHeads;
+import dev.fanout.spi.internal.LogProbes;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -56,6 +57,13 @@ public record CursorStoreAccess<T>(
                 ErasureEvidence.of(store),
                 store.extension(LogHeads.class),
                 store);
+    }
+
+    /** Returns the store's probes, if it has them and the cursor reads the log. */
+    public Optional<LogProbes> logProbes() {
+        return store == null || source == RecordSourceKind.HISTORY
+                ? Optional.empty()
+                : store.extension(LogProbes.class);
     }
 
     /** Returns a copy that reads a sequential source, such as the history, in place of the log. */
