@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A checkpoint with more than 512 gates is written alone, so that it does not delay the group. A group waits only
  * briefly for locks, for example during a lease change. After that, each caller writes alone and waits indefinitely.
+ * The same happens in the rare case that a gate version exists already.
  */
 final class GroupCommitCheckpointWriter {
 
@@ -50,19 +51,19 @@ final class GroupCommitCheckpointWriter {
         PendingCheckpoint entry = new PendingCheckpoint(checkpoint);
         boolean answered = gates(checkpoint) > MANY_GATES ? writeLarge(entry) : groupCommit.write(entry);
         if (!answered) {
-            write(List.of(entry), MultiCheckpointCall.Wait.UNBOUND);
+            MultiCheckpointCall call =
+                    new MultiCheckpointCall(storeContext, List.of(checkpoint), MultiCheckpointCall.Wait.UNBOUND);
+            entry.verdict = transactions
+                    .run("advancing " + names(List.of(entry)), checkpoint.lease(), call::runIgnoringConflicts)
+                    .get(0);
         }
         entry.report();
     }
 
     /** Returns false, having written nothing, if one of the gate versions exists. */
     private boolean writeLarge(PendingCheckpoint entry) {
-        MultiCheckpointCall call =
-                new MultiCheckpointCall(storeContext, List.of(entry.checkpoint), MultiCheckpointCall.Wait.UNBOUND);
         try {
-            entry.verdict = transactions
-                    .run("advancing " + names(List.of(entry)), entry.checkpoint.lease(), call::runLarge)
-                    .get(0);
+            write(List.of(entry), MultiCheckpointCall.Wait.UNBOUND);
             return true;
         } catch (SqlFailedException failure) {
             if (UNIQUE_VIOLATION.equals(failure.sqlState())) {

@@ -16,13 +16,14 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 
 /**
- * Writes one checkpoint with {@code advance-one.sql}, or those of several children with {@code advance-many.sql}. Each
+ * Writes one checkpoint with {@code advance-new.sql}, or those of several children with {@code advance-many.sql}. Each
  * is fenced and compared separately.
  */
 final class MultiCheckpointCall {
@@ -59,22 +60,18 @@ final class MultiCheckpointCall {
         this.wait = wait;
     }
 
-    private String name() {
-        return isSingle() ? "cursor/advance-one" : "cursor/advance-many";
-    }
-
     private boolean isSingle() {
         return checkpoints.size() == 1;
     }
 
-    /** Returns the outcome of each checkpoint, in order. */
+    /** Returns the outcome of each checkpoint, in order. Fails if one of the gate versions exists. */
     List<Verdict> run(Connection connection, String opening, int openingResults) throws SQLException {
-        return run(name(), connection, opening, openingResults);
+        return run(isSingle() ? "cursor/advance-new" : "cursor/advance-many", connection, opening, openingResults);
     }
 
-    /** Writes a single checkpoint with {@code advance-large.sql}, which fails if one of its gate versions exists. */
-    List<Verdict> runLarge(Connection connection, String opening, int openingResults) throws SQLException {
-        return run("cursor/advance-large", connection, opening, openingResults);
+    /** Writes a single checkpoint whose gate versions may exist. That doubles the cost of inserting them. */
+    List<Verdict> runIgnoringConflicts(Connection connection, String opening, int openingResults) throws SQLException {
+        return run("cursor/advance-one", connection, opening, openingResults);
     }
 
     private List<Verdict> run(String name, Connection connection, String opening, int openingResults)
@@ -156,9 +153,12 @@ final class MultiCheckpointCall {
         long[] versions = new long[count];
         int set = 0;
         for (Advance checkpoint : checkpoints) {
-            for (Map.Entry<Long, Long> gate : gatesOf.apply(checkpoint).entrySet()) {
-                entities[set] = gate.getKey();
-                versions[set++] = gate.getValue();
+            Map<Long, Long> gates = gatesOf.apply(checkpoint);
+            // In key order, consecutive gates share index pages.
+            for (long entity :
+                    gates.keySet().stream().mapToLong(Long::longValue).sorted().toArray()) {
+                entities[set] = entity;
+                versions[set++] = Objects.requireNonNull(gates.get(entity));
             }
         }
         parameters.add(entities).add(versions);

@@ -1,5 +1,5 @@
 -- Writes the checkpoints of several children. Each checkpoint stores its cursor row and gates, or nothing. A refused
---   checkpoint does not affect the others.
+--   checkpoint does not affect the others. Like advance-new.sql, fails if a gate version exists.
 -- Parameters: as in advance-one.sql, but 1 to 26 are arrays with one element per checkpoint
 -- Returns, reads, writes and locks what fragment/advance.sql describes.
 -- MUST sort by resource, bytewise: raise-tokens.sql locks the leases in that order.
@@ -17,4 +17,4 @@ with checkpoint as materialized (
            unnest(?::integer[]) as ord, unnest(?::integer[]) as raised_from, unnest(?::integer[]) as raised_to,
            unnest(?::integer[]) as passed_from, unnest(?::integer[]) as passed_to) s
      order by s.resource collate "C"
-), ${include:advance on conflict (attachment, entity_no, version) do nothing}
+), ${include:advance}

@@ -1,4 +1,4 @@
--- The body of advance-one.sql, advance-large.sql and advance-many.sql: fences, compares and writes each row of checkpoint.
+-- The body of advance-one.sql, advance-new.sql and advance-many.sql: fences, compares and writes each row of checkpoint.
 -- Argument: the conflict clause for a gate version that exists
 -- Parameters: 27 whether to wait only briefly for locks (boolean) · 28, 29 entity numbers and versions of the gates to add
 --   (bigint[]) · 30, 31 the same for the gates to remove

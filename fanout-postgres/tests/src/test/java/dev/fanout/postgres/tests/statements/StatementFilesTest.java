@@ -198,7 +198,7 @@ class StatementFilesTest {
 
         return Stream.of(
                         "cursor/advance-one",
-                        "cursor/advance-large",
+                        "cursor/advance-new",
                         "cursor/advance-many",
                         "cursor/enqueue",
                         "queue/claim-in-bulk",
