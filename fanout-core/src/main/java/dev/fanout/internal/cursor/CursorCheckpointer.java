@@ -5,6 +5,7 @@ import dev.fanout.internal.delivery.BatchPlan;
 import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.PendingCheckpoint;
 import dev.fanout.internal.log.CursorStoreAccess;
+import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.runtime.BackgroundCall;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
@@ -48,6 +49,7 @@ final class CursorCheckpointer<T> {
     private final CursorState<T> cursorState;
     private final CheckpointScheduler scheduler;
     private final CursorStoreAccess<T> storeAccess;
+    private final LogCache logCache;
     private final StreamPartition partition;
     private final Platform platform;
     private final BiConsumer<Advance, List<LogRecord>> onCheckpoint;
@@ -66,6 +68,7 @@ final class CursorCheckpointer<T> {
             CursorState<T> cursorState,
             CheckpointScheduler scheduler,
             CursorStoreAccess<T> storeAccess,
+            LogCache logCache,
             StreamPartition partition,
             Platform platform,
             BiConsumer<Advance, List<LogRecord>> onCheckpoint,
@@ -73,6 +76,7 @@ final class CursorCheckpointer<T> {
         this.cursorState = cursorState;
         this.scheduler = scheduler;
         this.storeAccess = storeAccess;
+        this.logCache = logCache;
         this.partition = partition;
         this.platform = platform;
         this.onCheckpoint = onCheckpoint;
@@ -194,7 +198,7 @@ final class CursorCheckpointer<T> {
     }
 
     private Advance write(PendingCheckpoint pending) {
-        Advance checkpoint = pending.build(storeAccess, partition);
+        Advance checkpoint = pending.build(storeAccess, logCache, partition);
         cursorState.writeWithoutCaching(checkpoint);
         onCheckpoint.accept(checkpoint, pending.acknowledged());
         return checkpoint;

@@ -180,6 +180,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
                 cursorState,
                 new CheckpointScheduler(attachment.child(), batchSizer, cursorContext, signal),
                 cursorStoreAccess,
+                cursorContext.logCache(),
                 partition,
                 platform,
                 onCheckpoint,

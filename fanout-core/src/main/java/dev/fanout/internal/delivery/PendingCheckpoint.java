@@ -2,6 +2,7 @@
 package dev.fanout.internal.delivery;
 
 import dev.fanout.internal.log.CursorStoreAccess;
+import dev.fanout.internal.log.LogCache;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.LogRecord;
@@ -75,8 +76,8 @@ public final class PendingCheckpoint {
         return latest.to().position() - from.position() >= batchSizer.records() || bytes >= batchSizer.bytes();
     }
 
-    /** Builds the merged checkpoint. Queries the log if it covers several batches. */
-    public Advance build(CursorStoreAccess<?> store, StreamPartition partition) {
+    /** Builds the merged checkpoint. May query the log if it covers several batches. */
+    public Advance build(CursorStoreAccess<?> store, LogCache cache, StreamPartition partition) {
         return new Advance(
                 latest.lease(),
                 latest.attachment(),
@@ -87,7 +88,7 @@ public final class PendingCheckpoint {
                 passed,
                 latest.parking(),
                 List.of(),
-                recordToVerify(store, partition));
+                recordToVerify(store, cache, partition));
     }
 
     /**
@@ -95,14 +96,15 @@ public final class PendingCheckpoint {
      * batch. MUST check every batch: if a server crash undid a publication between two batches, the last record is
      * valid, but undelivered events may hold the positions of the earlier batch.
      */
-    private Optional<LogRecord> recordToVerify(CursorStoreAccess<?> store, StreamPartition partition) {
+    private Optional<LogRecord> recordToVerify(CursorStoreAccess<?> store, LogCache cache, StreamPartition partition) {
         if (batchEnds.size() < 2) {
             return batchEnds.stream().findFirst();
         }
         int last = batchEnds.size() - 1;
-        if (store.logProbes()
-                .filter(probes -> probes.containsAll(partition, batchEnds.subList(0, last)))
-                .isPresent()) {
+        if (cache.isOneRun(partition, batchEnds)
+                || store.logProbes()
+                        .filter(probes -> probes.containsAll(partition, batchEnds.subList(0, last)))
+                        .isPresent()) {
             return Optional.of(batchEnds.get(last));
         }
         long first = batchEnds.get(0).position();
@@ -116,15 +118,10 @@ public final class PendingCheckpoint {
             LogRecord end = batchEnds.get(i);
             LogRecord now = stored.get(end.position());
             // A record that is missing before a stored one was removed by retention.
-            if (now == null ? end.position() > stored.lastKey() : !isSame(end, now)) {
+            if (now == null ? end.position() > stored.lastKey() : !LogCache.isSame(end, now)) {
                 return Optional.of(end);
             }
         }
         return Optional.of(batchEnds.get(last));
-    }
-
-    private static boolean isSame(LogRecord read, LogRecord stored) {
-        return read.event().id().equals(stored.event().id())
-                && read.committedAt().equals(stored.committedAt());
     }
 }

@@ -8,6 +8,7 @@ import dev.fanout.spi.StreamPartition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Caches log records for all cursors of a node: those that the local relay just published, and those that a cursor has
@@ -46,10 +48,16 @@ public final class LogCache {
 
     private record BatchKey(StreamPartition partition, long position) {}
 
-    private record CachedBatch(List<LogRecord> records, long bytes) {
+    /** {@code run} is null for records that were read from the log. */
+    private record CachedBatch(
+            List<LogRecord> records, long bytes, @Nullable Object run) {
 
         long first() {
             return records.get(0).position();
+        }
+
+        boolean contains(LogRecord record) {
+            return record.position() < end() && isSame(record, records.get((int) (record.position() - first())));
         }
 
         long end() {
@@ -117,7 +125,7 @@ public final class LogCache {
      * @param records the records; empty if the relay did not read them back
      */
     public void published(StreamPartition at, long tail, List<LogRecord> records) {
-        published(at, tail, records, clearCount());
+        published(at, tail, records, clearCount(), null);
     }
 
     /**
@@ -125,15 +133,16 @@ public final class LogCache {
      * read: they may have been erased meanwhile.
      *
      * @param asOf the value of {@link #clearCount} before the records were read
+     * @param run identifies a series of publications, each of which verified that the log still held the earlier ones
      */
-    public void published(StreamPartition at, long tail, List<LogRecord> records, long asOf) {
+    public void published(StreamPartition at, long tail, List<LogRecord> records, long asOf, @Nullable Object run) {
         synchronized (this) {
             CachedPartition partition = cachedPartition(at);
             partition.notificationCount++;
             partition.tail = tail;
             partition.tailAsOf = partition.notificationCount;
             partition.awaited = false;
-            put(at, asOf == clearCount ? records : List.of());
+            put(at, asOf == clearCount ? records : List.of(), run);
         }
         notifyReaders(at);
     }
@@ -224,10 +233,33 @@ public final class LogCache {
                 }
             } else if (readersOf(at) > 1) {
                 // A single cursor never reads a record twice, so caching would not help it.
-                put(at, read.records());
+                put(at, read.records(), null);
             }
         }
         return read;
+    }
+
+    /**
+     * Returns whether the records are cached from one run of the local relay. The log then held all of them at once, so a
+     * server crash cannot have undone one without undoing the later ones.
+     */
+    public synchronized boolean isOneRun(StreamPartition at, List<LogRecord> records) {
+        Set<Object> runs = new HashSet<>();
+        for (LogRecord record : records) {
+            Map.Entry<Long, CachedBatch> entry = cachedPartition(at).batches.floorEntry(record.position());
+            if (entry == null
+                    || entry.getValue().run() == null
+                    || !entry.getValue().contains(record)) {
+                return false;
+            }
+            runs.add(entry.getValue().run());
+        }
+        return runs.size() == 1;
+    }
+
+    /** Returns whether two records of one position come from the same publication. */
+    public static boolean isSame(LogRecord one, LogRecord other) {
+        return one.event().id().equals(other.event().id()) && one.committedAt().equals(other.committedAt());
     }
 
     /** Returns the number of registered readers. */
@@ -309,7 +341,7 @@ public final class LogCache {
     }
 
     /** Adds the records that are not yet cached. */
-    private void put(StreamPartition at, List<LogRecord> records) {
+    private void put(StreamPartition at, List<LogRecord> records, @Nullable Object run) {
         TreeMap<Long, CachedBatch> batches = cachedPartition(at).batches;
         List<LogRecord> rest = contiguousPrefix(records);
         while (!rest.isEmpty()) {
@@ -324,7 +356,9 @@ public final class LogCache {
                 add(
                         at,
                         new CachedBatch(
-                                List.copyOf(rest.subList(begin, end)), MemoryBudget.weight(rest.subList(begin, end))));
+                                List.copyOf(rest.subList(begin, end)),
+                                MemoryBudget.weight(rest.subList(begin, end)),
+                                run));
             }
             rest = rest.subList(Math.max(begin, end), rest.size());
         }

@@ -265,6 +265,7 @@ public final class RelayWorker implements Worker {
             List<LogRecord> of = records.computeIfAbsent(row.at(), at -> new ArrayList<>());
             row.record().ifPresent(of::add);
         }
-        records.forEach((at, fresher) -> logCache.published(at, state.tails.getOrDefault(at, 0L), fresher, clearCount));
+        records.forEach(
+                (at, fresher) -> logCache.published(at, state.tails.getOrDefault(at, 0L), fresher, clearCount, state));
     }
 }

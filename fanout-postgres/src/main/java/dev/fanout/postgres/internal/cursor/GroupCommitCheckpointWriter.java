@@ -17,13 +17,13 @@ import org.jspecify.annotations.Nullable;
  * Writes checkpoints that change only a cursor and gates. Those of several children share one round trip and commit
  * ({@link GroupCommit}). Each is fenced and compared separately, so one failure does not affect the others.
  *
- * <p>A checkpoint with more than 512 gates is written alone, so that it does not delay the group. A group waits only
+ * <p>A checkpoint with more than 1,024 gates is written alone, so that it does not delay the group. A group waits only
  * briefly for locks, for example during a lease change. After that, each caller writes alone and waits indefinitely.
  * The same happens in the rare case that a gate version exists already.
  */
 final class GroupCommitCheckpointWriter {
 
-    private static final int MANY_GATES = 512;
+    private static final int MANY_GATES = 1_024;
     private static final String UNIQUE_VIOLATION = "23505";
 
     private final StoreContext storeContext;
