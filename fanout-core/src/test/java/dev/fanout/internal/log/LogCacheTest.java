@@ -41,6 +41,25 @@ class LogCacheTest {
     }
 
     @Test
+    void only_records_that_one_run_of_the_relay_published_prove_each_other() {
+        List<LogRecord> log =
+                LongStream.range(0, 5).mapToObj(at -> record(at, 1, at + 1)).toList();
+        logCache.published(AT, 1, log.subList(0, 1), 0, "first run");
+        logCache.published(AT, 2, log.subList(1, 2), 0, "first run");
+        logCache.published(AT, 3, log.subList(2, 3), 0, "second run");
+        logCache.published(AT, 5, log.subList(3, 5), 0, null);
+
+        assertThat(logCache.isOneRun(AT, log.subList(0, 2))).isTrue();
+        assertThat(logCache.isOneRun(AT, log.subList(1, 3))).isFalse();
+        assertThat(logCache.isOneRun(AT, log.subList(3, 5))).isFalse();
+        assertThat(logCache.isOneRun(AT, List.of(record(0, 2, 1), log.get(1))))
+                .as("an undone record")
+                .isFalse();
+        logCache.clear();
+        assertThat(logCache.isOneRun(AT, log.subList(0, 2))).isFalse();
+    }
+
+    @Test
     void what_was_published_bit_by_bit_is_read_at_once() {
         for (long at = 0; at < 15; at++) {
             publish(at, at + 1);

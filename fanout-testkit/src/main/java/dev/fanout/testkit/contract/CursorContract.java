@@ -294,7 +294,7 @@ abstract class CursorContract<T> extends StoreFixture<T> {
     @Test
     void a_large_checkpoint_may_repeat_a_stored_version() {
         Map<Long, Long> versions = new HashMap<>();
-        for (long entity = 1; entity <= 1_000; entity++) {
+        for (long entity = 1; entity <= 2_000; entity++) {
             versions.put(entity, 4L);
         }
         store.cursors().advance(gating(0, 1, versions, Map.of()));

@@ -16,6 +16,7 @@ import dev.fanout.Settings;
 import dev.fanout.spi.Log;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.LogProbes;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.spi.ReadingStore;
 import java.time.Duration;
@@ -146,6 +147,31 @@ class CheckpointIntervalTest extends VirtualScene {
         time.pass(MINUTE);
 
         assertThat(deliveries.all().stream().skip(20)).hasSize(20).allMatch(Event::replayed);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_merged_checkpoint_reads_no_event_again_and_probes_only_a_remote_relays_records(boolean remote)
+            throws Exception {
+        List<String> calls = new ArrayList<>();
+        Intercepted.Interceptor recording = call -> {
+            calls.add(call.method().getName());
+            return call.proceed();
+        };
+        if (remote) {
+            start(Fanout.builder(connect()).stream(
+                            "assets", s -> s.entities("asset").partitions(1))
+                    .build());
+        }
+        Store<MemoryTransaction> store = Intercepted.store(connect(), Log.class, recording);
+        Fanout<MemoryTransaction> fanout = start(node(Intercepted.store(store, LogProbes.class, recording), HOURLY));
+        deferring(fanout);
+        calls.clear();
+
+        fanout.close();
+
+        assertThat(checkpointed).hasSize(20);
+        assertThat(calls).isEqualTo(remote ? List.of("containsAll") : List.of());
     }
 
     /** The first read of position 20 returns a record whose publication a crash then undoes without a lost connection. */
