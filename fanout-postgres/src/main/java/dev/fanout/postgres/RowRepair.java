@@ -173,7 +173,10 @@ final class RowRepair {
         if (suspects.isEmpty() || (!before.exists() && !wasBehind)) {
             return;
         }
-        deliver(redelivery, null);
+        if (!deliver(redelivery, null)) {
+            throw refusal(
+                    "the projection failed on the second call, which finds counters; repair again, or " + REBUILD);
+        }
         Snapshot second = read();
         if (second.equals(first)) {
             second = deliverWithLoweredVersion(redelivery, guard, first);
@@ -187,7 +190,8 @@ final class RowRepair {
         if (counters.isEmpty()) {
             return;
         }
-        if (wasBehind || second == null) {
+        // Without a version, the row may have lacked the last event, and its earlier value would then be too low.
+        if (wasBehind || second == null || !guard.hasVersion(first, counters)) {
             throw refusal("the columns "
                     + ColumnMapping.names(counters.stream().map(Column::name).toList())
                     + " may depend on earlier events; " + REBUILD + ", or if they do not, let the audit compare them");

@@ -74,6 +74,11 @@ record VersionGuard(QueryRow row, Event event) {
                 .toList();
     }
 
+    /** Returns whether a column other than the counters holds the event's version. */
+    boolean hasVersion(Snapshot stored, List<Column> counters) {
+        return columns(stored).stream().anyMatch(column -> !counters.contains(column) && holdsVersion(column, stored));
+    }
+
     /** Returns whether a delivery shows that the row lacked events. */
     boolean wasBehind(Snapshot before, Snapshot after) {
         return before.exists()

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
@@ -154,6 +155,28 @@ class ProjectionRepairTest {
         assertThat(rows()).isEqualTo(expected);
         assertThat(result.findings()).isEqualTo(2);
         assertThat(result.repairRefusal().orElseThrow()).contains("[total]", "rebuild the child");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, [trail]", "true, second call"})
+    void refuses_an_accumulating_column_without_a_version(boolean secondCallFails, String reason) throws Exception {
+        database.execute("alter table search add trail text default 'a'");
+        start(
+                false,
+                UPSERT.replace("v from e", "null from e") + ", trail = s.trail || 'a'",
+                table("name").store());
+        saveTwice(1);
+        AtomicInteger calls = new AtomicInteger();
+        beforeReplay = () -> {
+            if (secondCallFails && calls.incrementAndGet() % 2 == 0) {
+                throw new IllegalStateException("rejected");
+            }
+        };
+        database.execute("update search set name = 'old', trail = 'a'");
+        List<String> stale = rows();
+
+        assertThat(repair().repairRefusal().orElseThrow()).contains(reason);
+        assertThat(rows()).isEqualTo(stale);
     }
 
     @Test
