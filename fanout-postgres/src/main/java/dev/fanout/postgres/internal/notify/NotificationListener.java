@@ -17,7 +17,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -87,6 +89,7 @@ final class NotificationListener implements Runnable {
     private final Map<String, Consumer<String>> channels = new HashMap<>();
     private final Map<Integer, LockRetry> lockRetries = new HashMap<>();
     private final Thread thread = new Thread(this, "fanout-listener");
+    private final CountDownLatch stopRequested = new CountDownLatch(1);
     private volatile boolean stopping;
     private volatile @Nullable ListenerSession session;
     private boolean down;
@@ -105,7 +108,7 @@ final class NotificationListener implements Runnable {
     /** Stops the thread and closes the connection, which releases all locks. */
     void stop() {
         stopping = true;
-        wakeLockRequests.signal();
+        stopRequested.countDown();
         join(IDLE_WAIT.multipliedBy(3));
         abort();
         // The thread may be connecting or in backoff.
@@ -162,8 +165,6 @@ final class NotificationListener implements Runnable {
         } catch (SQLException | RuntimeException e) {
             receiver.disconnected();
             logDisconnected(e);
-        } catch (InterruptedException e) {
-            stopping = true;
         } finally {
             session = null;
             storeContext.setListenerBackend(null);
@@ -223,7 +224,7 @@ final class NotificationListener implements Runnable {
     }
 
     /** Runs one iteration: processes lock requests, waits for notifications, dispatches them, and pings. */
-    private void serve(ListenerSession open) throws SQLException, InterruptedException {
+    private void serve(ListenerSession open) throws SQLException {
         for (int lane : wakeLockRequests.lanesToRelease()) {
             wakeLockRequests.onReleased(lane, open.unlock(lane));
         }
@@ -317,9 +318,8 @@ final class NotificationListener implements Runnable {
 
     private void pause(Duration time) {
         try {
-            long end = System.nanoTime() + time.toNanos();
-            for (long left = time.toNanos(); left > 0 && !stopping; left = end - System.nanoTime()) {
-                wakeLockRequests.await(Duration.ofNanos(left));
+            if (!stopping) {
+                boolean unused = stopRequested.await(time.toNanos(), TimeUnit.NANOSECONDS);
             }
         } catch (InterruptedException e) {
             stopping = true;

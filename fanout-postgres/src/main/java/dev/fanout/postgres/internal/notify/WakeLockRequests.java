@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.notify;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +25,6 @@ final class WakeLockRequests {
     }
 
     private final Map<Integer, LockState> lanes = new HashMap<>();
-    private boolean signalled;
 
     /** Requests a lane's lock, and returns whether it is already held. */
     synchronized boolean request(int lane) {
@@ -35,10 +32,7 @@ final class WakeLockRequests {
         if (state.held) {
             return state.pendingRelease == null;
         }
-        if (!state.wanted) {
-            state.wanted = true;
-            signal();
-        }
+        state.wanted = true;
         return false;
     }
 
@@ -56,7 +50,6 @@ final class WakeLockRequests {
         if (result == null) {
             result = new CompletableFuture<>();
             state.pendingRelease = result;
-            signal();
         }
         return result;
     }
@@ -116,22 +109,5 @@ final class WakeLockRequests {
             state.pendingRelease.complete(result);
             state.pendingRelease = null;
         }
-    }
-
-    /** Ends the current or next wait of the listener thread. */
-    synchronized void signal() {
-        signalled = true;
-        notifyAll();
-    }
-
-    /** Waits for a request or until the time has elapsed. */
-    synchronized void await(Duration time) throws InterruptedException {
-        long end = System.nanoTime() + time.toNanos();
-        long left = time.toNanos();
-        while (!signalled && left > 0) {
-            TimeUnit.NANOSECONDS.timedWait(this, left);
-            left = end - System.nanoTime();
-        }
-        signalled = false;
     }
 }
