@@ -256,22 +256,16 @@ public final class AppliedAwaiter<T> {
             if (listening && left(nextRequest) <= 0) {
                 nextRequest = platform.nanoTime() + RemoteWaitCoordinator.REQUEST_INTERVAL.toNanos();
                 if (isHere) {
-                    flushRelays(awaited);
-                } else {
                     notificationRouter.flushRelays(awaited.child());
+                } else {
+                    notificationRouter.flushLocalRelays(awaited.child());
                     notificationRouter.remoteWaitCoordinator().request(awaited);
                 }
             } else if (!listening && !flushed) {
-                flushRelays(awaited);
+                flushed = true;
+                notificationRouter.flushRelays(awaited.child());
             }
             return listening;
-        }
-
-        private void flushRelays(Awaited awaited) {
-            flushed = true;
-            if (!notificationRouter.flushRelays(awaited.child())) {
-                notificationRouter.remoteWaitCoordinator().requestFlush(awaited);
-            }
         }
     }
 }

@@ -95,6 +95,11 @@ public final class DefaultRebuilds<T> implements Rebuilds<T>, DirectAppends<T>, 
     }
 
     @Override
+    public void flushRelays(String child) {
+        engine.notificationRouter().flushRelays(child);
+    }
+
+    @Override
     public Rebuild start(String child, Option... options) {
         Objects.requireNonNull(child, "child");
         Set<Option> how = optionSet(options);

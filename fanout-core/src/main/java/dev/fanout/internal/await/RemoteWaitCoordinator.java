@@ -47,8 +47,8 @@ public final class RemoteWaitCoordinator {
     }
 
     /** Asks only the relays to end their linger. No node owns the partition that the message names, so none responds. */
-    public void requestFlush(Awaited awaited) {
-        request(new Awaited(awaited.child(), -1, awaited.entity(), awaited.version()));
+    public void requestFlush(String child) {
+        request(new Awaited(child, -1, 0, 0));
     }
 
     /** Sends a request to the owner of the awaited partition. It also ends the linger of the relays. */

@@ -100,9 +100,16 @@ public final class NotificationRouter implements Wakes.Hearer, DocumentChanges.L
     }
 
     /** Ends the linger of this process's relays on the path to a child. Returns whether the path has no others. */
-    public boolean flushRelays(String child) {
+    public boolean flushLocalRelays(String child) {
         LocalNode<?> running = node;
         return running != null && running.flushRelays(child);
+    }
+
+    /** Ends the linger of all relays on the path to a child. */
+    public void flushRelays(String child) {
+        if (!flushLocalRelays(child)) {
+            remoteWaitCoordinator.requestFlush(child);
+        }
     }
 
     private void forward(Consumer<Wakes.Hearer> what) {
@@ -163,7 +170,7 @@ public final class NotificationRouter implements Wakes.Hearer, DocumentChanges.L
 
     @Override
     public void called(Awaited awaited) {
-        flushRelays(awaited.child());
+        flushLocalRelays(awaited.child());
         if (runs(awaited.child(), awaited.partition())) {
             remoteWaitCoordinator.watch(awaited);
         }

@@ -145,7 +145,7 @@ final class PollPlanner {
     }
 
     private WakeSource unsignalledSource(long now) {
-        if (now - last.begun() >= pollInterval) {
+        if (signals.mode() != Mode.BUSY && now - last.begun() >= pollInterval) {
             return WakeSource.BACKSTOP;
         }
         return signals.isCommitExpected() ? WakeSource.LOCAL : WakeSource.POLL;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Applied;
 import dev.fanout.FanoutListener;
+import dev.fanout.Outcome;
+import dev.fanout.Settings;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.time.Duration;
@@ -12,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Waits for backfills, refreshes and repairs. */
@@ -55,6 +58,36 @@ class WaitTest {
             node.applied();
             assertThat(Node.stored(database)).isEqualTo(Shop.expected(database));
             assertThat(failed).isEmpty();
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void neither_a_backfill_nor_a_wait_through_a_child_stream_depends_on_the_relays_linger() {
+        Duration linger = Duration.ofSeconds(10);
+        List<String> copied = new CopyOnWriteArrayList<>();
+        try (Node node = new Node(
+                database.pool(6),
+                Shop.documents().pageSize(2).refreshRate(25),
+                b -> b.settings(Settings.defaults().relayLinger(linger)).stream(
+                                "copies", stream -> stream.partitions(1))
+                        .child("forward", child -> child.of(Shop.documents().name()).stream("copies"))
+                        .child(
+                                "copy",
+                                child -> child.of("copies").projection(event -> {
+                                    copied.add(event.payload().json());
+                                    return Outcome.applied();
+                                })))) {
+            // One linger for each of the 15 pages would exceed the time limit.
+            Node.eventually(
+                    () -> assertThat(node.documents.state().backfilled()).isTrue());
+            node.applied();
+
+            database.execute("update product set name = 'lingered' where id = 1");
+
+            assertThat(node.documents.awaitApplied("copy", linger.minusSeconds(2)))
+                    .isEqualTo(Applied.APPLIED);
+            assertThat(copied).anyMatch(json -> json.contains("lingered"));
         }
     }
 

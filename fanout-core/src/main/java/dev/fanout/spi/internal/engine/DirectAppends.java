@@ -27,4 +27,11 @@ public interface DirectAppends<T> {
 
     /** Tells the local relay that a transaction with events is about to commit. */
     void expectCommit();
+
+    /**
+     * Ends the linger of the relays on the path to a child, on any node. Call it after the commit.
+     *
+     * @param child the child's name
+     */
+    void flushRelays(String child);
 }

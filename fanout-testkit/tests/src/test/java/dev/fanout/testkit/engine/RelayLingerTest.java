@@ -9,6 +9,7 @@ import dev.fanout.Appended;
 import dev.fanout.Applied;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutListener.WakeSource;
+import dev.fanout.Filter;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.testkit.memory.MemoryDatabase;
@@ -42,13 +43,15 @@ class RelayLingerTest {
         listener.sources.clear();
 
         for (int i = 0; i < 100; i++) {
-            append(local ? relay : client, "e" + i);
+            Fanout<MemoryTransaction> writer = local ? relay : client;
+            writer.inTransaction(tx -> writer.append(tx, Append.to("asset", "1").event("unforwarded", null)));
             time.pass(Duration.ofMillis(100));
             assertThat(search.count()).isGreaterThanOrEqualTo(i - 10);
         }
 
-        // The stream and its child stream share the lane.
-        assertThat(listener.sources).hasSizeBetween(9, 11).doesNotContain(WakeSource.NOTIFICATION);
+        assertThat(listener.sources).hasSizeBetween(9, 11);
+        // The first publication may report a notification from before the linger began.
+        assertThat(listener.sources.stream().skip(1)).doesNotContain(WakeSource.NOTIFICATION, WakeSource.BACKSTOP);
     }
 
     @Test
@@ -142,12 +145,9 @@ class RelayLingerTest {
                         "assets", stream -> stream.entities("asset").partitions(4))
                 .stream("copies", stream -> stream.partitions(4))
                 .child("search", child -> child.of("assets").projection(search))
-                .child("forward", child -> child.of("assets").stream("copies"))
+                .child("forward", child -> child.of("assets").filter(Filter.type("changed")).stream("copies"))
                 .child("archive", child -> child.of("copies").projection(event -> Outcome.applied()))
-                .settings(Settings.defaults()
-                        .relayLinger(LINGER)
-                        .slabRecords(BATCH)
-                        .pollInterval(Duration.ofHours(1)))
+                .settings(Settings.defaults().relayLinger(LINGER).slabRecords(BATCH))
                 .listener(listener)
                 .build();
     }

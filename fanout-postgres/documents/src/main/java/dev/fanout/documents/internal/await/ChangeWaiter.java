@@ -96,10 +96,7 @@ public final class ChangeWaiter {
             return Applied.PARKED;
         }
         Applied refreshed = awaitResolved() ? awaitRefreshes(true) : Applied.TIMED_OUT;
-        if (refreshed == Applied.TIMED_OUT
-                || !awaitChildBackfill()
-                || !awaitLane(context.name())
-                || !path.stream().allMatch(this::awaitHead)) {
+        if (refreshed == Applied.TIMED_OUT || !awaitChildBackfill() || !awaitPath()) {
             return Applied.TIMED_OUT;
         }
         String child = path.get(path.size() - 1);
@@ -152,9 +149,18 @@ public final class ChangeWaiter {
                 path.get(path.size() - 1), new Appended(entity, List.of(event), Set.of(context.name()), false), left());
     }
 
+    /** A forwarded document passes the outbox again, so each child on the path needs its own lane first. */
+    private boolean awaitPath() {
+        return path.stream()
+                .allMatch(child -> topology.children().stream()
+                        .filter(each -> each.stored().name().equals(child))
+                        .allMatch(each -> awaitLane(each.stored().stream(), child) && awaitHead(child)));
+    }
+
     /** A new child's cursor is at the head before it has any document. */
     private boolean awaitChildBackfill() {
-        return poll(() -> !ChildMonitor.awaitsBackfill(context, path.get(path.size() - 1)));
+        String child = path.get(path.size() - 1);
+        return pollAndFlush(child, () -> !ChildMonitor.awaitsBackfill(context, child));
     }
 
     private Known known(String id) {
@@ -198,7 +204,8 @@ public final class ChangeWaiter {
             return false;
         }
         for (Definition.Events source : definition.events) {
-            if (!awaitLane(source.stream()) || !awaitHead(definition.eventChild(source))) {
+            if (!awaitLane(source.stream(), definition.eventChild(source))
+                    || !awaitHead(definition.eventChild(source))) {
                 return false;
             }
         }
@@ -210,7 +217,7 @@ public final class ChangeWaiter {
         Unfinished first = unfinished(backfill, "{}");
         AtomicReference<Unfinished> last = new AtomicReference<>(first);
         if (first.proceeding() <= first.now()
-                && !poll(() -> {
+                && !pollAndFlush(context.definition().refresherChild(), () -> {
                     Unfinished next = unfinished(
                             backfill, Objects.requireNonNull(last.get()).heartbeats());
                     last.set(next);
@@ -244,10 +251,10 @@ public final class ChangeWaiter {
     }
 
     /** Waits until a stream's relay has published what is committed now: no waiting event is older than this wait. */
-    private boolean awaitLane(String stream) {
+    private boolean awaitLane(String stream, String child) {
         int lane = stream(stream).lane();
         long start = System.nanoTime();
-        return poll(() -> {
+        return pollAndFlush(child, () -> {
             long waited = System.nanoTime() - start;
             return fanout.status().lanes().stream()
                     .filter(each -> each.lane() == lane)
@@ -280,6 +287,17 @@ public final class ChangeWaiter {
                 .filter(stream -> stream.name().equals(name))
                 .findFirst()
                 .orElseThrow();
+    }
+
+    /** Polls for something that needs a publication on the path to a child. */
+    private boolean pollAndFlush(String child, BooleanSupplier done) {
+        return poll(() -> {
+            if (done.getAsBoolean()) {
+                return true;
+            }
+            context.engine().flushRelays(child);
+            return false;
+        });
     }
 
     private boolean poll(BooleanSupplier done) {

@@ -5,7 +5,6 @@ import dev.fanout.Append;
 import dev.fanout.Codec;
 import dev.fanout.EntityRef;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
-import dev.fanout.spi.internal.engine.DirectAppends;
 import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -38,15 +37,10 @@ final class DocumentAppender {
         this.tx = tx;
     }
 
-    @SuppressWarnings("unchecked") // Both interfaces have the engine's transaction type.
-    static DirectAppends<Connection> engine(OpenDefinition context) {
-        return (DirectAppends<Connection>) context.fanout().rebuilds();
-    }
-
     /** Returns the size of the largest document that the server may append. A stricter codec checks every document itself. */
     static int directBytes(OpenDefinition context) {
         return READS_EXTREME_JSON.computeIfAbsent(context.fanout().codec(), DocumentAppender::readsExtremeJson)
-                ? Math.min(MAX_DIRECT_BYTES, engine(context).settings().payloadBytes())
+                ? Math.min(MAX_DIRECT_BYTES, context.engine().settings().payloadBytes())
                 : 0;
     }
 

@@ -60,7 +60,7 @@ public final class DocumentPublisher {
             boolean force,
             boolean mayDelete) {
         this.context = context;
-        this.engine = DocumentAppender.engine(context);
+        this.engine = context.engine();
         this.sql = context.sql();
         this.tx = tx;
         this.statements = new LoadStatements(plan.source(), history.shapes(), sql, tx);

@@ -63,7 +63,7 @@ public final class LoadHistory {
 
     /** Creates a history that keeps its choice between the forms of the query for the given time. */
     public LoadHistory(OpenDefinition context, Duration shapeValidity) {
-        this(() -> DocumentAppender.engine(context).settings().handlerTimeout(), shapeValidity);
+        this(() -> context.engine().settings().handlerTimeout(), shapeValidity);
     }
 
     public LoadHistory(Supplier<Duration> handlerTimeout) {

@@ -82,6 +82,10 @@ public final class Refresher implements Projection, DocumentChanges.Sweep {
                     return true;
                 });
             }
+            if (!context.engine().settings().relayLinger().isZero()) {
+                // The next step waits for the event that this one has appended.
+                context.engine().flushRelays(context.definition().refresherChild());
+            }
             return Collections.nCopies(batch.size(), Outcome.applied());
         } catch (RuntimeException e) {
             throw context.outage(e);

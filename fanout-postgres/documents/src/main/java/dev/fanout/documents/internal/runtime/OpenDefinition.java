@@ -15,6 +15,7 @@ import dev.fanout.documents.internal.definition.Definition;
 import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.postgres.SqlFailedException;
+import dev.fanout.spi.internal.engine.DirectAppends;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -78,6 +79,11 @@ public final class OpenDefinition {
                     "documents " + name() + " are open in another engine; call declare(..) once for each builder");
         }
         fanout = engine;
+    }
+
+    @SuppressWarnings("unchecked") // Both interfaces have the engine's transaction type.
+    public DirectAppends<Connection> engine() {
+        return (DirectAppends<Connection>) fanout().rebuilds();
     }
 
     public Fanout<Connection> fanout() {
