@@ -185,8 +185,8 @@ class SweepTest {
             pause(node, "item.resolver");
             database.execute(
                     "alter table item disable trigger user; update item set n = 2 where id = 1; alter table item enable trigger user");
-            Node.eventually(
-                    () -> assertThat(number("cardinality(suspects) + repairs")).isOne());
+            // A repair that is still running would publish the migrated row, and leave 199 suspects.
+            Node.eventually(() -> assertThat(number("repairs")).isOne());
             database.execute("alter table item alter n type int using n + 3");
             Node.eventually(() -> assertThat(number("cardinality(suspects)")).isEqualTo(200));
             node.fanout.children().resume("item.resolver");
