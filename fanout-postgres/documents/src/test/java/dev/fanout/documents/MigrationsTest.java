@@ -48,6 +48,14 @@ class MigrationsTest {
             create function outer_part(numeric) returns int immutable language plpgsql as 'begin return inner_part(); end';
             """;
 
+    /** The sequence of the jobs would also count a request that the monitor rolls back to analyze the tables again. */
+    private static final String JOB_LOG = """
+            create table job_log (no bigint);
+            create function log_job() returns trigger language plpgsql
+                as 'begin insert into public.job_log values (new.no); return null; end';
+            create trigger log_job after insert on fanout.document_job for each row execute function log_job();
+            """;
+
     private static final String QUERY = """
             select i.id, jsonb_build_array(i.v, i.a, i.b, i.a < 'B', i.mood, i.colors, i.size, i.weight, i.twice, to_jsonb(br),
                        (select sum(amount) from sale s where s.item::text = i.id::text), (select percent from rate),
@@ -121,7 +129,7 @@ class MigrationsTest {
     @BeforeEach
     void createTables() {
         Node.reset(database);
-        database.execute("drop schema if exists archive cascade;" + SCHEMA);
+        database.execute("drop schema if exists archive cascade;" + SCHEMA + JOB_LOG);
     }
 
     @Test
@@ -190,6 +198,28 @@ class MigrationsTest {
         softly.assertAll();
     }
 
+    @Test
+    void a_replaced_table_causes_one_refresh_if_another_node_installs_its_triggers_slowly() throws SQLException {
+        try (Node node = new Node(database.pool(4), ITEMS).settled();
+                Connection other = database.connect()) {
+            long before = refreshes();
+            String script = ITEMS.triggerSql(database.dataSource());
+            other.setAutoCommit(false);
+            Sql.script(
+                    other,
+                    "select pg_advisory_xact_lock(hashtextextended(function_name, 0)) from fanout.document_source");
+            database.execute("alter table brand rename to former; create table brand as select 1 as id, 'new' as name");
+            Sql.script(other, script);
+            String longWaits = "select count(*) from pg_locks l join pg_database d on d.oid = l.database"
+                    + " where d.datname = current_database() and l.locktype = 'advisory' and l.waitstart < now() - interval '600 ms'";
+            Node.eventually(() -> assertThat(database.number(longWaits)).isPositive());
+            other.commit();
+            assertCurrent(node, "after the migration");
+            assertThat(refreshes() - before).isOne();
+        }
+        softly.assertAll();
+    }
+
     private List<String[]> migrations() {
         List<String> lines = new ArrayList<>(MIGRATIONS.lines().toList());
         if (database.number("select current_setting('server_version_num')::int") >= 180_000) {
@@ -200,7 +230,7 @@ class MigrationsTest {
 
     /** The tables are too small for any other kind of job. */
     private long refreshes() {
-        return database.number("select last_value from fanout.document_job_no_seq");
+        return database.number("select count(*) from job_log");
     }
 
     private void assertCurrent(Node node, String step) {

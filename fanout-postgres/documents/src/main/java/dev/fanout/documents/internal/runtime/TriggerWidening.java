@@ -39,10 +39,27 @@ public final class TriggerWidening {
             try {
                 context.callOnce(tx -> widen(tx, table));
             } catch (SqlFailedException busyOrDenied) {
-                done = false;
+                done &= awaitOtherInstaller(table);
             }
         }
         return done;
+    }
+
+    /**
+     * Returns whether another node or thread has widened the triggers meanwhile. Without this wait, the monitor would request
+     * one refresh for the migration and a second for the triggers.
+     */
+    private boolean awaitOtherInstaller(TriggerScript table) {
+        try {
+            context.callOnce(tx -> {
+                Sql.script(tx, sql.get("trigger/extend-lock-wait"));
+                Sql.run(tx, sql.get("trigger/lock"), table.function());
+                return true;
+            });
+            return !context.callOnce(tx -> isOutdated(tx, table));
+        } catch (SqlFailedException stillBusy) {
+            return false;
+        }
     }
 
     private List<TriggerScript> outdated(Connection tx) throws SQLException {
