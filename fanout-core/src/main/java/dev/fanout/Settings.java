@@ -135,8 +135,8 @@ public final class Settings implements Cloneable {
      */
     public Settings relayLinger(Duration value) {
         if (Objects.requireNonNull(value, "relayLinger").isNegative() || value.compareTo(Duration.ofSeconds(10)) > 0) {
-            throw new IllegalArgumentException(
-                    "relayLinger " + value + ": use at most 10 seconds, or zero to let the load decide");
+            throw new IllegalArgumentException("relayLinger " + value
+                    + ": use a positive time of at most 10 seconds, or zero to let the load decide");
         }
         return with(copy -> copy.relayLinger = value);
     }
