@@ -306,10 +306,10 @@
             </exclusion>
           </exclusions>
         </dependency>
+        <!-- Not in test scope, which would hide it from the profile peers. -->
         <dependency>
           <groupId>org.springframework</groupId>
           <artifactId>spring-context</artifactId>
-          <scope>test</scope>
         </dependency>
       </dependencies>
       <build>
