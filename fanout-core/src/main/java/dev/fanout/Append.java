@@ -122,12 +122,11 @@ public final class Append {
     }
 
     /**
-     * Sets the version of the application's own row, such as JPA's {@code @Version} after a flush. It must increase
-     * with each append to the entity and may have gaps. An append that does not increase it fails with {@link
-     * VersionConflictException}.
+     * Sets the version of the application's own row. It must increase with each append to the entity and may have
+     * gaps. An append that does not increase it fails with {@link VersionConflictException}.
      *
-     * <p>JPA does not raise its version on an update that changes nothing, on a delete, or between two appends. In
-     * those cases omit the source version, and flush and lock the row before the append.
+     * <p>JPA's {@code @Version} does not qualify: it stays the same on an update that changes nothing, on a delete, and
+     * between two appends. With JPA, omit the source version, and flush and lock the row before the append.
      *
      * @param version the row's version
      * @return the append

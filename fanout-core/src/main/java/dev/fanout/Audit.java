@@ -78,9 +78,9 @@ public final class Audit {
     }
 
     /**
-     * Limits the load. A pass checks each entry twice: once from the source, and once from the store's keys.
+     * Limits the load. A pass costs 1.5 to 2.5 rows per entry, because it also lists the store's keys.
      *
-     * @param rows the entries to check per second, at least 1; the default is 1,000
+     * @param rows the rows per second, at least 1; the default is 1,000
      * @return the settings
      * @throws IllegalArgumentException if the number is not positive
      */
@@ -116,7 +116,7 @@ public final class Audit {
 
     /**
      * Sets how long after the {@linkplain #interval(Duration) interval} the next pass must be complete. The status then
-     * shows the error {@code audit_overdue}.
+     * shows the warning {@code audit_overdue}, which fails health probes.
      *
      * @param time 1 second to 365 days; the default is 1 day
      * @return the settings

@@ -213,8 +213,9 @@ public final class ChildSpec<T> {
      * Delivers only events that pass a declarative filter, and counts the others as filtered. A changed filter applies
      * only to records that the child has not yet examined.
      *
-     * <p>The filter, {@link #concurrency} and {@link #latestOnly} are local to each process: during a rolling
-     * deployment, each node uses its own declaration. The most recently declared filter is the one displayed.
+     * <p>During a rolling deployment, a node does not drop an event that another running release's filter accepts: it
+     * leaves the child to that release. The most recently declared filter is the one displayed. For {@link
+     * #concurrency} and {@link #latestOnly}, each node uses its own declaration.
      *
      * @param passing the filter
      * @return the declaration

@@ -11,9 +11,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Declares a stream: its entity types, partitions, lane, retention and history policy. Immutable.
  *
- * <p>The declaration is stored at the first start and is then fixed, because two processes that disagree could put one
- * entity in two partitions. A process with a different declaration fails to start, and the error shows both values.
- * The retention and the history policy can change: a declared value replaces the stored one.
+ * <p>The declaration is stored at the first start. The partitioner and the lane are then fixed, and only {@link
+ * Fanout#repartition} changes the number of partitions, because two processes that disagree could put one entity in two
+ * partitions. A process with a different value fails to start, and the error shows both; after a repartition, the stored
+ * number of partitions overrides the declared one. The entity types, the retention and the history policy can change
+ * with a deployment.
  *
  * @param name the stream's name
  * @param entityTypes the entity types whose appends go to this stream unless they name their own streams; may be empty

@@ -105,7 +105,8 @@ public @interface FanoutConsumer {
 
     /**
      * The tenant of the instance. An instance receives no events of other tenants. If this attribute is empty and
-     * such an event occurs, the status shows a warning. Set it to {@code "default"} to ignore other tenants on purpose.
+     * such an event occurs, the status shows the error {@code ignored_tenant}. Set it to {@code "default"} to ignore
+     * other tenants on purpose.
      *
      * @return the tenant, {@link #ALL_TENANTS}, or empty for the default tenant
      */
