@@ -36,7 +36,7 @@ final class Demo {
 
     /** Runs the steps, and then passes the running engine to the caller. */
     void run(Consumer<Fanout<?>> afterwards) throws Exception {
-        out.println("fanout keeps a counter and a search index up to date with tables in a temporary PostgreSQL.");
+        out.println("In this demo, fanout updates counters and a search index when tables in PostgreSQL change.");
         out.println("The sample application lets users search and bookmark the " + rows("class") + " classes in "
                 + rows("package") + " packages of your JDK.");
         database.execute(Bookmarks.TABLES);
@@ -58,7 +58,7 @@ final class Demo {
                 rename(classes, index);
                 killNode(fanout);
                 repair(fanout.audits(), index);
-                out.println("\nThe counters and the index match the tables.");
+                out.println("\nAll checks passed: the counters and the index match the tables.");
                 afterwards.accept(fanout);
             }
         }
@@ -66,7 +66,7 @@ final class Demo {
 
     private void commit(Fanout<Connection> fanout) throws Exception {
         out.println("\n1. Ada bookmarks the class String. One transaction saves the bookmark and an event about it.");
-        out.println("   After the commit, fanout passes the event to a handler, which adds 1 to her counter.");
+        out.println("   After the commit, fanout calls the application's handler, which adds 1 to her counter row.");
         awaitCounted(fanout, fanout.inTransaction(tx -> Bookmarks.add(fanout, tx, "Ada", "String")));
         showBookmarks("Ada", 1);
     }
@@ -96,8 +96,8 @@ final class Demo {
         database.execute(sql);
         expect(Applied.APPLIED, classes.awaitApplied(ClassSearch.NAME, TIMEOUT));
         int members = rows("class c join package p on p.id = c.package_id where p.name = 'jdbc'");
-        out.println("   fanout's trigger records the change, and fanout updates the package's "
-                + expect(members, index.search("package", "jdbc").size()) + " classes in the index.");
+        out.println("   fanout's database trigger records the change, and fanout reindexes the package's "
+                + expect(members, index.search("package", "jdbc").size()) + " classes.");
         search(index, "ResultSet", "jdbc.ResultSet");
     }
 
@@ -112,9 +112,11 @@ final class Demo {
             node.awaitLine("ready to be killed", TIMEOUT);
             node.kill();
         }
-        out.println("   The demo kills that JVM at event " + SecondNode.HANGS_AT
-                + ". Its open transaction rolls the counter back to " + counted("Eve") + ".");
-        out.println("   The first JVM continues from there, so no event is lost or counted twice.");
+        out.println("   The handler commits events in batches. The demo kills that JVM at event "
+                + SecondNode.HANGS_AT + ".");
+        out.println("   PostgreSQL rolls back the unfinished batch, which leaves Eve's counter at " + counted("Eve")
+                + ".");
+        out.println("   The demo's own JVM then repeats that batch, so no event is lost or counted twice.");
         fanout.start();
         awaitCounted(fanout, last);
         showBookmarks("Eve", names.size());
@@ -156,7 +158,7 @@ final class Demo {
 
     private void showBookmarks(String reader, long expected) {
         long saved = database.number("select count(*) from bookmark where reader = ?", reader);
-        out.println("   " + reader + "'s bookmarks: " + expect(expected, saved) + " in the table, "
+        out.println("   " + reader + "'s bookmarks: " + expect(expected, saved) + " in the bookmark table, "
                 + expect(expected, counted(reader)) + " counted by the handler");
     }
 

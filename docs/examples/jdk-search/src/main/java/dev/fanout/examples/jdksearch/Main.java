@@ -28,7 +28,7 @@ public final class Main {
                     serve(fanout, database);
                 } else {
                     System.out.println(
-                            "Add -Dkeep to the mvn command to keep the demo running, with fanout's web console and psql access.");
+                            "To open fanout's web console or query the demo's temporary database, run mvn again with -Dkeep.");
                 }
             });
         }

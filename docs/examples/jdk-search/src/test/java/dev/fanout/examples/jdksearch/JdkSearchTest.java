@@ -31,9 +31,9 @@ class JdkSearchTest {
         assertThat(printed.lines()).hasSizeLessThanOrEqualTo(32);
         assertThat(printed)
                 .containsSubsequence(
-                        "1 in the table, 1 counted by the handler",
-                        "0 in the table, 0 counted by the handler",
-                        "1000 in the table, 1000 counted by the handler");
+                        "1 in the bookmark table, 1 counted by the handler",
+                        "0 in the bookmark table, 0 counted by the handler",
+                        "1000 in the bookmark table, 1000 counted by the handler");
         assertThat(withoutNumbers(Files.readString(Path.of("README.md")))).contains(withoutNumbers(printed));
     }
 
