@@ -102,6 +102,8 @@
                 <!-- The clients log every failed attempt while the broker starts or creates a topic. -->
                 <argument>-Dorg.slf4j.simpleLogger.log.org.apache.kafka.clients.NetworkClient=error</argument>
                 <argument>-Dorg.slf4j.simpleLogger.log.org.apache.kafka.clients.admin=off</argument>
+                <!-- Debezium warns of every metric sample that it drops during a drain. -->
+                <argument>-Dorg.slf4j.simpleLogger.log.io.debezium.metrics.stats=error</argument>
                 <argument>-Dbench.peers=${bench.peers}</argument>
                 <argument>-Dbench.audit.sizes=${bench.audit.sizes}</argument>
                 <argument>-Dbench.consumers.counts=${bench.consumers.counts}</argument>
