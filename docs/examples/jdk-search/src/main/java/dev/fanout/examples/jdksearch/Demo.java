@@ -112,10 +112,10 @@ final class Demo {
             node.awaitLine("ready to be killed", TIMEOUT);
             node.kill();
         }
-        out.println("   The handler commits events in batches. The demo kills that JVM at event "
-                + SecondNode.HANGS_AT + ".");
-        out.println("   PostgreSQL rolls back the unfinished batch, which leaves Eve's counter at " + counted("Eve")
+        out.println("   The handler commits events in batches. The demo kills that JVM at event " + SecondNode.HANGS_AT
                 + ".");
+        out.println(
+                "   PostgreSQL rolls back the unfinished batch, which leaves Eve's counter at " + counted("Eve") + ".");
         out.println("   The demo's own JVM then repeats that batch, so no event is lost or counted twice.");
         fanout.start();
         awaitCounted(fanout, last);
