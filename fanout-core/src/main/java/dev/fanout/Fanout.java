@@ -351,7 +351,8 @@ public final class Fanout<T> implements AutoCloseable {
     }
 
     /**
-     * Waits until every declared child has processed an append, with any result.
+     * Waits until every child that this instance declares has processed an append, with any result. If it declares
+     * none, the result is empty and says nothing about the children of other processes.
      *
      * @param appended the result of the append
      * @param timeout the maximum time to wait for all children together
