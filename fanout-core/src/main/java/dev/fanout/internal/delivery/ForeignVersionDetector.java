@@ -8,6 +8,7 @@ import dev.fanout.internal.delivery.BatchPlan.Due;
 import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.RecordSourceKind;
 import dev.fanout.spi.Attachments;
+import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Store;
@@ -35,7 +36,7 @@ import java.util.function.BooleanSupplier;
  * <p>A stored version above the entity's current one is foreign. Once the entity has reached that version, a conflict is
  * evidence only on an event's first delivery: a repeat finds its own or later writes, and a projection may compute other
  * content each time. A delivery is certainly the first if the event is newer than all that this worker has delivered,
- * and either the partition had no earlier owner or the event was appended after this worker started.
+ * and either the partition had no earlier owner or predecessor, or the event was appended after this worker started.
  *
  * @param <T> the transaction handle of the store
  */
@@ -201,7 +202,7 @@ public final class ForeignVersionDetector<T> implements BatchDelivery<T> {
 
     /** Finds a stored version that this database has issued too, but cannot have written. */
     private Optional<Conflict> findUndelivered() {
-        if (!newToWorker.isEmpty() && !isFirstOwner) {
+        if (!newToWorker.isEmpty() && (!isFirstOwner || isRepartitioned())) {
             // Measured before the query, so that its latency can only make the start seem later.
             long age = store.platform().nanoTime() - startedAt;
             Instant now = store.retention().now();
@@ -217,6 +218,13 @@ public final class ForeignVersionDetector<T> implements BatchDelivery<T> {
                 .filter(Conflict::isSameVersion)
                 .findFirst()
                 .or(() -> mayShareStore() ? Optional.empty() : Optional.of(newToWorker.get(0)));
+    }
+
+    /** A crash can undo a publication that an old partition has delivered. A new partition then receives the event. */
+    private boolean isRepartitioned() {
+        return store.leases().survey().layout().stream(attachment.stream())
+                .filter(Layout.Stream::isRepartitioned)
+                .isPresent();
     }
 
     /** Returns whether another child, even a detached one, could have written a later event to the same store. */

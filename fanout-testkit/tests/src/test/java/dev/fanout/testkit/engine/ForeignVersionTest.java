@@ -16,6 +16,7 @@ import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
 import dev.fanout.Status;
 import dev.fanout.testkit.memory.MemoryTransaction;
+import dev.fanout.testkit.spi.VirtualPlatform;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -141,6 +142,38 @@ class ForeignVersionTest extends ThreadedScene {
         fanout.children().attach("cache");
         fanout.start();
         awaitDrained(fanout);
+        assertThat(reported(fanout)).isEmpty();
+    }
+
+    @Test
+    void an_event_that_is_republished_into_a_new_partition_after_a_crash_raises_no_problem() throws Exception {
+        VirtualPlatform time = VirtualPlatform.seeded(1);
+        AtomicLong deliveries = new AtomicLong();
+        Fanout<MemoryTransaction> fanout = Fanout.builder(database.connect(time)).stream(
+                        "assets", s -> s.entities("asset").partitions(1))
+                .child(
+                        "cache",
+                        c -> c.of("assets").selfGated(event -> {
+                            deliveries.incrementAndGet();
+                            return cache.apply(event);
+                        }))
+                .build();
+        fanout.start();
+        time.pass(Duration.ofSeconds(5));
+        change(fanout);
+        time.passUntil(() -> deliveries.get() == 1, LONG);
+
+        database.crash(database.unflushed());
+        database.restart();
+        fanout.repartition("assets", 2);
+        // Another node passes the barrier before this one leases a new partition, so the cursor is its first owner.
+        try (var store = database.connect(time.another())) {
+            var attachment = store.attachments().all().get(0).attachment();
+            assertThat(store.repartitioning().pass(attachment, 0)).isTrue();
+        }
+        time.pass(Duration.ofMinutes(1));
+
+        assertThat(deliveries).hasValue(2);
         assertThat(reported(fanout)).isEmpty();
     }
 
