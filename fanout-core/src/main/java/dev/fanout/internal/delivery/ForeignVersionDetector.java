@@ -36,7 +36,8 @@ import java.util.function.BooleanSupplier;
  * <p>A stored version above the entity's current one is foreign. Once the entity has reached that version, a conflict is
  * evidence only on an event's first delivery: a repeat finds its own or later writes, and a projection may compute other
  * content each time. A delivery is certainly the first if the event is newer than all that this worker has delivered,
- * and either the partition had no earlier owner or predecessor, or the event was appended after this worker started.
+ * and either the event was appended after this worker started, or the partition had no earlier owner and its stream was
+ * never repartitioned.
  *
  * @param <T> the transaction handle of the store
  */
