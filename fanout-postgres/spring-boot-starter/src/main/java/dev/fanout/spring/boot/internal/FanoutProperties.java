@@ -3,6 +3,7 @@ package dev.fanout.spring.boot.internal;
 
 import dev.fanout.StreamSpec.Partitioner;
 import dev.fanout.WakeMode;
+import dev.fanout.postgres.MigrationMode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -106,7 +107,12 @@ public record FanoutProperties(
     public enum Migration {
         MIGRATE,
         VALIDATE,
-        FLYWAY
+        FLYWAY;
+
+        /** Spring finds this method by its name if a property source holds the store's constant instead of a string. */
+        public static Migration of(MigrationMode mode) {
+            return valueOf(mode.name());
+        }
     }
 
     /**

@@ -4,6 +4,7 @@ package dev.fanout.spring.boot.internal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.postgres.MigrationMode;
 import java.io.InputStream;
 import java.lang.reflect.Parameter;
 import java.nio.file.Files;
@@ -15,10 +16,14 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 import org.springframework.context.annotation.ClassPathScanningCandidateComponentProvider;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -58,6 +63,15 @@ class ReleasedPropertiesTest {
                     .isEmpty();
         }
         UnknownProperties.reject(everyProperty);
+    }
+
+    @ParameterizedTest
+    @EnumSource(MigrationMode.class)
+    void the_migration_property_accepts_the_stores_constants(MigrationMode mode) {
+        Binder binder = new Binder(new MapConfigurationPropertySource(Map.of("fanout.migration", mode)));
+
+        assertThat(binder.bind("fanout", FanoutProperties.class).get().migration())
+                .hasToString(mode.name());
     }
 
     private void describe(String name, ResolvableType type) throws NoSuchMethodException {
