@@ -102,6 +102,7 @@ public final class FanoutCallback implements Callback {
                 schema != null ? schema : new SchemaName(placeholders.getOrDefault("fanout_schema", "fanout"));
         try (HostedMigration migration = new HostedMigration(context.getConnection(), name)) {
             if (event == Event.BEFORE_MIGRATE) {
+                migration.refuseSharedHistory(context.getConfiguration().getTable());
                 migration.migrate(settings, streams);
             } else if (application == null) {
                 String role = placeholders.getOrDefault("fanout_role", "");

@@ -42,6 +42,18 @@ public final class HostedMigration implements AutoCloseable {
         connection.setAutoCommit(true);
     }
 
+    /**
+     * Refuses to write into the tool's history table, which is in the connection's current schema. The tool would take fanout's
+     * rows for the application's migrations, and skip those.
+     */
+    public void refuseSharedHistory(String table) throws SQLException {
+        String schema = context.schema().value();
+        if (table.equals(Migrations.HISTORY) && schema.equals(connection.getSchema())) {
+            throw new StartRefusedException("schema " + schema + " is also Flyway's default schema, and fanout needs a"
+                    + " schema of its own: give fanout another schema, or remove this one from Flyway's settings");
+        }
+    }
+
     /** Creates or upgrades the schema, and stores the streams that are new or carry a new entity type. */
     public void migrate(Settings settings, List<StreamSpec> streams) throws SQLException {
         List<String> owner = checks.column(connection, "schema/find-other-owner");

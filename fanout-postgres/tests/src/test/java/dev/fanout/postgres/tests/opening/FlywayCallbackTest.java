@@ -30,6 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.postgresql.ds.PGSimpleDataSource;
 
 /** Flyway runs as a role that cannot create roles, and the application as a role that cannot create anything. */
 @FanoutTest
@@ -202,6 +203,32 @@ class FlywayCallbackTest {
 
         Shop.on(database.dataSource()).close();
         assertThatThrownBy(flyway::migrate).hasMessageContaining("belong to role " + database.user());
+    }
+
+    @Test
+    void the_default_schema_of_flyway_is_refused_before_anything_is_written() throws IOException {
+        Files.writeString(migrations.resolve("V1__table.sql"), "create table item (id int)");
+        PGSimpleDataSource onSearchPath = new PGSimpleDataSource();
+        onSearchPath.setUrl(database.jdbcUrl());
+        onSearchPath.setUser("hosted_owner");
+        onSearchPath.setPassword("x");
+        onSearchPath.setCurrentSchema("fanout");
+
+        for (FluentConfiguration shared : List.of(
+                flyway().schemas("fanout", "shop"),
+                flyway().schemas("shop", "fanout").defaultSchema("fanout"),
+                flyway().schemas().dataSource(onSearchPath))) {
+            assertThatThrownBy(shared.callbacks(callback()).load()::migrate)
+                    .hasMessageContainingAll("schema fanout is also Flyway's default schema", "another schema");
+            assertThat(database.column("select tablename from pg_tables where schemaname = 'fanout'"))
+                    .containsExactly("flyway_schema_history");
+            assertThat(database.number("select count(*) from fanout.flyway_schema_history where version is not null"))
+                    .isZero();
+        }
+
+        flyway().callbacks(callback()).load().migrate();
+        assertThat(database.number("select count(*) from shop.item")).isZero();
+        runAsApplication("fanout");
     }
 
     private FluentConfiguration flyway() {
