@@ -25,9 +25,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.diagnostics.FailureAnalysis;
+import org.springframework.boot.diagnostics.FailureAnalyzer;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
+import org.springframework.core.io.support.SpringFactoriesLoader;
 import org.springframework.util.ClassUtils;
 
 /** Starts an application with {@code fanout.migration=flyway}, whose own role may create nothing. */
@@ -87,6 +90,23 @@ class FlywayMigrationTest {
     @Test
     void a_start_without_flyway_is_refused_with_the_cause() {
         runner().run(context -> assertThat(context).getFailure().hasMessageContaining("spring-boot-starter-flyway"));
+    }
+
+    @Test
+    void a_migration_that_emits_to_no_stream_is_reported_with_the_property() {
+        withFlyway().withPropertyValues("fanout.streams.orders.entities=cart").run(context -> {
+            FailureAnalysis analysis =
+                    SpringFactoriesLoader.forDefaultResourceLocation()
+                            .load(FailureAnalyzer.class, (type, name, failure) -> {})
+                            .stream()
+                            .filter(analyzer -> analyzer.getClass().getName().startsWith("dev.fanout."))
+                            .findFirst()
+                            .orElseThrow()
+                            .analyze(context.getStartupFailure());
+
+            assertThat(analysis.getDescription()).contains("entity type \"order\" is carried by no stream");
+            assertThat(analysis.getAction()).contains("fanout.streams.order.entities=order");
+        });
     }
 
     @Test

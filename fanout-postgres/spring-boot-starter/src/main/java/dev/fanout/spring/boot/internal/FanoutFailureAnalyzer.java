@@ -3,6 +3,7 @@ package dev.fanout.spring.boot.internal;
 
 import dev.fanout.StartRefusedException;
 import dev.fanout.spring.boot.EventAppender;
+import java.sql.SQLException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
@@ -13,7 +14,7 @@ import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.util.StringUtils;
 
-/** Reports a refused start, a missing appender or an invalid {@code fanout.*} property as a description and an action. */
+/** Reports a refused start, a missing appender or stream, or an invalid {@code fanout.*} property as a description and an action. */
 @Order(Ordered.HIGHEST_PRECEDENCE)
 final class FanoutFailureAnalyzer implements FailureAnalyzer {
 
@@ -37,6 +38,16 @@ final class FanoutFailureAnalyzer implements FailureAnalyzer {
                                 + " database, or @AutoConfigureFanout, which starts PostgreSQL. Elsewhere, enable fanout on a"
                                 + " PostgreSQL DataSource, or define an EventAppender bean.",
                         missing);
+            }
+            if (cause instanceof SQLException sql
+                    && String.valueOf(sql.getMessage()).contains(" is carried by no stream")) {
+                return new FailureAnalysis(
+                        "A call of emit failed: "
+                                + sql.getMessage().lines().findFirst().orElse(""),
+                        "Declare the entity type's stream, as in fanout.streams.order.entities=order. If a migration calls"
+                                + " emit, also set fanout.migration=flyway, which stores those streams before your migrations."
+                                + " Streams from annotations or a FanoutCustomizer are stored only after them.",
+                        sql);
             }
             if (cause instanceof InvalidConfigurationPropertyValueException invalid
                     && invalid.getName().startsWith("fanout.")) {
