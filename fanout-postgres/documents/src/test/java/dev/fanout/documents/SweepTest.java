@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Append;
 import dev.fanout.EntityRef;
+import dev.fanout.Settings;
+import dev.fanout.WakeMode;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
@@ -54,6 +56,31 @@ class SweepTest {
 
             database.execute("update fanout.document_sweep set drift_at = drift_at - interval '10 minutes'");
             assertThat(problems(node)).isEmpty();
+        }
+    }
+
+    @Test
+    void a_repair_wakes_the_local_relay_after_a_slow_commit() {
+        Settings noPolls = Settings.defaults().wakeMode(WakeMode.NEVER).pollInterval(Duration.ofMinutes(10));
+        try (Node node = new Node(database.pool(6), items(QUERY), builder -> builder.settings(noPolls))) {
+            node.settled();
+            // The periodic check would notice the repair and wake the relay too, so the slow commit also breaks that
+            // check.
+            database.execute("""
+                    create function slow() returns trigger language plpgsql as $$ begin
+                        alter table if exists fanout.document_missed rename to hidden;
+                        perform pg_sleep(0.1);
+                        return null;
+                    end $$;
+                    create constraint trigger slow after update of drift_at on fanout.document_sweep initially deferred
+                        for each row when (new.drift_at is distinct from old.drift_at) execute function slow()""");
+
+            executeUnseen("update item set n = 2 where id = 1");
+
+            Node.eventually(() -> assertThat(Node.stored(database)).containsEntry("1", "50"));
+        } finally {
+            database.execute("drop function if exists slow cascade;"
+                    + " alter table if exists fanout.hidden rename to document_missed");
         }
     }
 

@@ -16,10 +16,16 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /** The operations that the parts of the sweep share within one transaction. */
-record SweepTransaction(OpenDefinition context, AnalyzedDefinition plan, LoadHistory history, Connection connection) {
+record SweepTransaction(
+        OpenDefinition context,
+        AnalyzedDefinition plan,
+        LoadHistory history,
+        Connection connection,
+        AtomicBoolean published) {
 
     /** What {@link #lockDocuments} returns for an erased document. */
     static final String ERASED = "erased";
@@ -79,6 +85,7 @@ record SweepTransaction(OpenDefinition context, AnalyzedDefinition plan, LoadHis
 
     /** Returns the ids that got an event. The next pass finds those again that a slow load leaves over. */
     List<String> publish(List<String> ids, boolean mayDelete) throws Exception {
+        published.set(true);
         return new DocumentPublisher(context, plan, connection, history, false, mayDelete).publish(ids);
     }
 

@@ -10,6 +10,7 @@ import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.documents.internal.sweep.SweepBudget.Next;
 import dev.fanout.documents.internal.sweep.SweepTransaction.Position;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,14 +56,18 @@ public final class Sweeper {
     private Next attempt(SweepBudget current) {
         try {
             AnalyzedDefinition plan = context.plan();
+            AtomicBoolean published = new AtomicBoolean();
             Next next = context.pollOnce(tx -> {
                 long start = System.nanoTime();
                 try {
-                    return advance(new SweepTransaction(context, plan, history, tx), current);
+                    return advance(new SweepTransaction(context, plan, history, tx, published), current);
                 } finally {
                     work = System.nanoTime() - start;
                 }
             });
+            if (published.get()) {
+                context.fanout().committed();
+            }
             if (next == Next.NEXT_INTERVAL) {
                 failures = 0;
             }
