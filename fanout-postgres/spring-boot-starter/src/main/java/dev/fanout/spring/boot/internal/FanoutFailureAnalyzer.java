@@ -43,7 +43,10 @@ final class FanoutFailureAnalyzer implements FailureAnalyzer {
                     && String.valueOf(sql.getMessage()).contains(" is carried by no stream")) {
                 return new FailureAnalysis(
                         "A call of emit failed: "
-                                + sql.getMessage().lines().findFirst().orElse(""),
+                                + String.valueOf(sql.getMessage())
+                                        .lines()
+                                        .findFirst()
+                                        .orElse(""),
                         "Declare the entity type's stream, as in fanout.streams.order.entities=order. If a migration calls"
                                 + " emit, also set fanout.migration=flyway, which stores those streams before your migrations."
                                 + " Streams from annotations or a FanoutCustomizer are stored only after them.",
