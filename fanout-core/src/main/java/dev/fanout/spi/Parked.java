@@ -149,6 +149,24 @@ public interface Parked {
     }
 
     /**
+     * Reads how often an entity has failed. Each retry calls this, so it should not read the entity's parked events. The default
+     * uses {@link #find}.
+     *
+     * @param attachment the child's attachment
+     * @param request the request for the entity
+     * @return the attempts, under the version of the event that failed last; empty if the entity is not parked
+     */
+    default Map<Long, Integer> attempts(Layout.Attachment attachment, Request request) {
+        try {
+            return find(attachment, request.entity())
+                    .map(found -> Map.of(found.version(), found.attempts()))
+                    .orElse(Map.of());
+        } catch (UnsupportedOperationException olderStore) {
+            return Map.of();
+        }
+    }
+
+    /**
      * Groups the parked entities as {@link ParkedCause} describes. A key has 1 to 64 lower-case hexadecimal digits. The
      * default throws {@link UnsupportedOperationException}.
      *

@@ -2,7 +2,6 @@
 package dev.fanout.internal.cursor;
 
 import dev.fanout.Outcome;
-import dev.fanout.ParkedEntity;
 import dev.fanout.internal.delivery.ChildFilterRunner;
 import dev.fanout.internal.delivery.Disposition;
 import dev.fanout.internal.delivery.TimeSlice;
@@ -20,7 +19,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
@@ -54,7 +52,7 @@ final class ParkedRedelivery {
     private static final class Execution {
         private Request request;
         private int pageSize = FIRST_PAGE;
-        private Optional<ParkedEntity> failure = Optional.empty();
+        private Map<Long, Integer> attempts = Map.of();
         private @Nullable NewestParkedEventSearch search;
 
         Execution(Request request) {
@@ -130,7 +128,7 @@ final class ParkedRedelivery {
             return;
         }
         if (isFirstPage) {
-            execution.failure = request.wish() == Wish.REQUEUE ? find(request) : Optional.empty();
+            execution.attempts = request.wish() == Wish.REQUEUE ? parked.attempts(attachment, request) : Map.of();
         }
         Gate gate = delivery.cursorState.gate(entity);
         List<Slot> slots;
@@ -146,22 +144,9 @@ final class ParkedRedelivery {
         }
         for (Slot slot : slots) {
             long version = slot.record().event().version();
-            int attempts = execution
-                    .failure
-                    .filter(one -> one.version() == version)
-                    .map(ParkedEntity::attempts)
-                    .orElse(0);
-            slot.setHistory(request, attempts);
+            slot.setHistory(request, execution.attempts.getOrDefault(version, 0));
         }
         window.admit(slots, Map.of(entity, gate), true);
-    }
-
-    private Optional<ParkedEntity> find(Request request) {
-        try {
-            return parked.find(attachment, request.entity());
-        } catch (UnsupportedOperationException olderStore) {
-            return Optional.empty();
-        }
     }
 
     /**

@@ -349,6 +349,15 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     }
 
     @Test
+    void the_attempts_of_a_parked_entity_are_those_that_the_list_shows() {
+        parkAll();
+        Request request = new Request(a, AppendBuilder.asset("a"), Wish.REQUEUE, 0, 1);
+        assertThat(store.parked().attempts(child("search"), request))
+                .isEqualTo(Map.of(listed(0).version(), listed(0).attempts()));
+        assertThat(store.parked().attempts(child("table"), request)).isEmpty();
+    }
+
+    @Test
     void causes_that_differ_only_in_ids_numbers_and_later_lines_form_one_group() {
         String first = "asset 7 (abcdefab-cdef-4abc-8def-abcdefabcdef) took 1.5s\nat one place";
         parkWith(first, "asset p_1234 (0f8fad5b-d9cb-469f-a165-70867728950e) took 12.25s\nat another");

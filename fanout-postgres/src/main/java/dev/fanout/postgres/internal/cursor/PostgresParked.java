@@ -400,6 +400,18 @@ public final class PostgresParked implements Parked, ParkedSelections, Scheduled
     }
 
     @Override
+    public Map<Long, Integer> attempts(Attachment attachment, Request request) {
+        return connectionRunner.autocommit("reading a parked entity's attempts", connection -> {
+            try (NamedStatement call = statements.prepare(connection, "cursor/read-attempts")) {
+                call.add(attachment.no()).add(request.entityNo());
+                return call.results().all(row -> Map.of(row.getLong(1), row.getInt(2))).stream()
+                        .findFirst()
+                        .orElse(Map.of());
+            }
+        });
+    }
+
+    @Override
     public List<ParkedCause> causes(Attachment attachment, int limit) {
         return connectionRunner.autocommit("grouping parked entities", connection -> {
             try (NamedStatement call = statements.prepare(connection, "cursor/group-parked")) {

@@ -55,6 +55,10 @@ class BlockedEntityTest {
             }
         }
 
+        assertThat(looksFor(this::requeueUntilItFailsAgain))
+                .as("looks for a retry that fails at the first event")
+                .isLessThan(HALF / 2);
+
         parksVersion(HALF + 1);
         first = looksFor(yard -> requeueUntilWaiting(yard, HALF));
         parksVersion(0);
@@ -80,6 +84,13 @@ class BlockedEntityTest {
     private static void requeueUntilWaiting(Yard yard, long events) {
         yard.requeue();
         await().atMost(Engines.PATIENCE).until(() -> yard.status().parked() == events);
+    }
+
+    private void requeueUntilItFailsAgain(Yard yard) {
+        String attempts = "select attempts from fanout.parked_entity";
+        long before = database.number(attempts);
+        yard.requeue();
+        await().atMost(Engines.PATIENCE).until(() -> database.number(attempts) > before);
     }
 
     /** A session counts for others when it ends, at the latest. */
