@@ -71,6 +71,11 @@ final class RecordingParked implements Parked {
     }
 
     @Override
+    public Map<Long, Integer> attempts(Layout.Attachment attachment, Request request) {
+        return parked.attempts(attachment, request);
+    }
+
+    @Override
     public List<ParkedCause> causes(Layout.Attachment attachment, int limit) {
         return parked.causes(attachment, limit);
     }
