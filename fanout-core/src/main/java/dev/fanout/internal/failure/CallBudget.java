@@ -38,6 +38,10 @@ public final class CallBudget {
     }
 
     private static final long SECOND = Duration.ofSeconds(1).toNanos();
+
+    /** Retries leave the threads free for this long after a first attempt, because another may follow. */
+    private static final long CONTENTION = 60 * SECOND;
+
     private static final int FREE_FAILURES = 64;
     private static final int MAX_FREE_FAILURES = 1_000;
 
@@ -59,7 +63,7 @@ public final class CallBudget {
     private int credit;
     private long creditFrom;
     private long restUntil;
-    private boolean contended;
+    private long contendedUntil;
 
     /** Creates the budget of a handler that runs up to {@code threads} calls at a time. */
     public CallBudget(int threads, Settings settings, long now) {
@@ -70,6 +74,7 @@ public final class CallBudget {
         this.maxPauseNanos = Math.min(10 * backoffNanos, (double) AsyncCalls.nanos(settings.retryBackoffCap()));
         this.creditFrom = now;
         this.restUntil = now;
+        this.contendedUntil = now;
     }
 
     /** Chooses the next call, given which kinds are ready. */
@@ -78,7 +83,7 @@ public final class CallBudget {
         boolean mayRetry = hasRetry && retries.remaining(now) <= 0;
         // A retry's failure would not count before another call has succeeded.
         boolean yields = mayBegin && firstAttempts.failures == 1 && firstAttempts.paused;
-        boolean resting = yields || (restUntil - now > 0 && (contended || mayBegin));
+        boolean resting = yields || (restUntil - now > 0 && (contendedUntil - now > 0 || mayBegin));
         if (mayRetry && runningRetries < reserved && !resting) {
             return Turn.RETRY;
         }
@@ -91,7 +96,7 @@ public final class CallBudget {
     /** After {@link Turn#WAIT}, returns the nanoseconds until time alone may change that; {@link Long#MAX_VALUE} for never. */
     public long nextTurnIn(boolean hasFirstAttempt, boolean hasRetry, long now) {
         long first = hasFirstAttempt ? firstAttempts.remaining(now) : Long.MAX_VALUE;
-        long onReserve = runningRetries >= reserved ? Long.MAX_VALUE : contended ? restUntil - now : 0;
+        long onReserve = runningRetries >= reserved ? Long.MAX_VALUE : Math.min(restUntil - now, contendedUntil - now);
         long onCredit = credit > 0 ? creditFrom - now : Long.MAX_VALUE;
         long retry = hasRetry ? Math.max(retries.remaining(now), Math.min(onReserve, onCredit)) : Long.MAX_VALUE;
         return Math.max(0, Math.min(first, retry));
@@ -111,10 +116,11 @@ public final class CallBudget {
     public void started(Turn turn, int entities, long now) {
         breaker(turn).startedAt = now;
         breaker(turn).paused = true;
-        contended |= turn != Turn.RETRY;
         if (turn == Turn.RETRY) {
             runningRetries++;
             credit = Math.max(0, credit - entities);
+        } else {
+            contendedUntil = now + CONTENTION;
         }
     }
 
@@ -141,7 +147,7 @@ public final class CallBudget {
         // Retries that succeed may use half of the time. A share that went unused in the last second is still valid.
         long from = restUntil - (begun - SECOND) > 0 ? restUntil : begun - SECOND;
         restUntil = (from - begun > 0 ? begun : from) + (now - begun) * (failed ? 4 : 2) * reserved / threads;
-        contended = false;
+        contendedUntil = now;
     }
 
     /** Records that a call has succeeded, for example in another partition. */
