@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  *       follow as soon as their target is back.
  *   <li>An instance with manually requeued items takes every second turn, starting with the next.
  *   <li>A process runs one suspect at a time, so that an item that kills it uses up the attempts of no other.
+ *   <li>Other processes see a retry only if it is due when they poll. An item that is unknown here, or keeps failing here,
+ *       is therefore left to them for one poll.
  * </ul>
  */
 final class RetryClaimer {
@@ -63,6 +65,11 @@ final class RetryClaimer {
         /** A due retry could not be claimed. It is tried again when an item is settled, or at this time. */
         private long blockedUntil;
 
+        /** Between these times, due retries are left to other processes. */
+        private long yieldFrom;
+
+        private long yieldUntil;
+
         /** The rate limit held the last claim back, and will wake the consumer. */
         private boolean throttled;
 
@@ -74,6 +81,8 @@ final class RetryClaimer {
             this.dueAt = dueAt;
             this.restUntil = now;
             this.blockedUntil = now;
+            this.yieldFrom = now;
+            this.yieldUntil = now;
         }
     }
 
@@ -133,7 +142,12 @@ final class RetryClaimer {
     }
 
     private long dueIn(Instance instance, long now) {
-        long due = earlyCredit > 0 && instance.mayBeEarly ? 0 : instance.dueAt - now;
+        long due = instance.dueAt - now;
+        if (earlyCredit > 0 && instance.mayBeEarly) {
+            due = 0;
+        } else if (!instance.requeued && Math.max(due, 0) >= instance.yieldFrom - now) {
+            due = Math.max(due, instance.yieldUntil - now);
+        }
         return Math.max(due, Math.max(instance.restUntil - now, instance.blockedUntil - now));
     }
 
@@ -238,6 +252,9 @@ final class RetryClaimer {
         Instance instance = instances.get(item.line());
         if (instance != null) {
             instance.blockedUntil = now;
+            if (after != null && handled.verdict() != null && now - instance.yieldUntil >= 0) {
+                yieldToOthers(instance, handled.outcome(), after.toNanos(), now);
+            }
         }
         if (retry == null) {
             return;
@@ -252,6 +269,16 @@ final class RetryClaimer {
             long begun = now - handled.nanos();
             long from = instance.restUntil - begun > 0 ? instance.restUntil : begun;
             instance.restUntil = from + 4 * handled.nanos() / instance.inFlightLimit;
+        }
+    }
+
+    /** After a failure, this adds at most a tenth to the backoff. The store's due time is a little earlier than ours. */
+    private void yieldToOthers(Instance instance, Outcome outcome, long after, long now) {
+        long poll = Math.min(
+                settings.pollInterval().toNanos(), settings.retryBackoffCap().toNanos());
+        if (outcome instanceof Outcome.Unknown || (!(outcome instanceof Outcome.Retry) && after / 10 >= poll)) {
+            instance.yieldFrom = now + after - Math.min(after, poll) / 4;
+            instance.yieldUntil = now + after + poll;
         }
     }
 

@@ -96,6 +96,25 @@ class ConsumerFlowTest extends VirtualScene {
         assertThat(handled).hasSize(120);
     }
 
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+    void an_idle_process_takes_over_an_item_that_another_cannot_handle(boolean unknown, boolean oneInstance) {
+        start(InstanceSpec.of("worker"));
+        ConsumerSpec unable = ConsumerSpec.of(
+                item -> unknown ? Outcome.unknown("revision 2") : Outcome.failed(new ConnectException("refused")));
+        queue.consume(unable);
+        append(fanout, "a");
+        time.pass(Duration.ofMinutes(5));
+
+        Fanout<MemoryTransaction> other = build(time.another());
+        other.start();
+        ConsumerSpec able = ConsumerSpec.of(this::handle);
+        other.queue("jobs").consume(oneInstance ? able.instance("worker") : able);
+        time.pass(Duration.ofMinutes(2));
+
+        assertThat(handled).containsExactly("a");
+    }
+
     @Test
     void an_outage_saturates_an_instance_until_it_ends() {
         start(InstanceSpec.of("worker").depthLimit(20));
