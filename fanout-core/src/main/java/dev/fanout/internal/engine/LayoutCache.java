@@ -120,14 +120,15 @@ final class LayoutCache<T> {
         if (last == null) {
             return AppendRoutingTable.of(engineConfig.streams(), readLayout(tx));
         }
-        if (node != null
-                && node.layout().streams().isEmpty()
+        Layout surveyed = node == null ? null : node.layout();
+        if (surveyed != null
+                && surveyed.streams().isEmpty()
                 && !engineConfig.streams().isEmpty()) {
             // The survey may have met a cleaner halfway. Its layout would route the events nowhere.
             return buildRoutes(readLayout(tx));
         }
-        if (node != null && !last.isBuiltFrom(node.layout())) {
-            last = buildRoutes(node.layout());
+        if (surveyed != null && !last.isBuiltFrom(surveyed)) {
+            last = buildRoutes(surveyed);
             routingTable = last;
         } else if (node == null && isOld() && namesStreams(batch)) {
             routesAt = platform.nanoTime();

@@ -192,9 +192,12 @@ public final class PostgresAppends implements Appends<Connection> {
             }
             Layout stored = layoutRegistry.layout(tx);
             List<Layout.Stream> last = storeContext.lastStreams();
-            // The recovery of an emptied schema stores these streams again.
-            boolean emptied = stored.streams().isEmpty() && !last.isEmpty() && !test(tx, "append/has-incarnation");
-            return Optional.of(emptied ? new Layout(last, List.of()) : stored);
+            if (!stored.streams().isEmpty() || last.isEmpty()) {
+                return Optional.of(stored);
+            }
+            // The recovery of an emptied schema stores these streams again. It may have committed since the first read.
+            boolean emptied = !test(tx, "append/has-incarnation");
+            return Optional.of(emptied ? new Layout(last, List.of()) : layoutRegistry.layout(tx));
         } catch (SQLException e) {
             throw SqlFailures.of("reading streams and children", e);
         }

@@ -21,13 +21,18 @@ import dev.fanout.Subscriber;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.postgres.tests.kit.Warnings;
+import dev.fanout.spi.Layout;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.PostgresServer;
 import dev.fanout.testkit.TestDatabase;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -233,6 +238,32 @@ class EmptiedSchemaTest {
             Cleaner.RESTART_IDENTITY.empty(database, tablesExcept("stream"));
 
             assertDelivers(fanout, "second");
+        }
+    }
+
+    @Test
+    void an_append_finds_the_streams_if_the_recovery_commits_while_it_reads_them() throws SQLException {
+        PostgresStore store = PostgresStore.of(database.pool(3));
+        try (Fanout<Connection> fanout = Fanout.builder(store).stream(Engines.STREAM, s -> s.entities("asset"))
+                        .build();
+                Connection tx = database.pool(1).getConnection()) {
+            Cleaner.RESTART_IDENTITY.empty(database, tablesExcept());
+            tx.setAutoCommit(false);
+            InvocationHandler recoverHalfway = (proxy, method, arguments) -> {
+                if (method.getName().equals("prepareStatement")
+                        && arguments[0].toString().matches("(?s).*exists \\(select from \\S+\\.incarnation\\)\\s*")) {
+                    with("search").build().close();
+                }
+                return method.invoke(tx, arguments);
+            };
+
+            Optional<Layout> layout = store.appends().layout((Connection) Proxy.newProxyInstance(
+                    getClass().getClassLoader(), new Class<?>[] {Connection.class}, recoverHalfway));
+
+            assertThat(layout.orElseThrow().stream(Engines.STREAM)).isPresent();
+            assertThat(fanout.children().list())
+                    .extracting(Children.Child::name)
+                    .containsExactly("search");
         }
     }
 
