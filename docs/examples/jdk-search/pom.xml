@@ -7,7 +7,7 @@
   <parent>
     <groupId>dev.fanout</groupId>
     <artifactId>fanout-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.7.0</version>
     <relativePath>../../../pom.xml</relativePath>
   </parent>
 

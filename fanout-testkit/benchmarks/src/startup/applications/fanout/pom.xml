@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.fanout</groupId>
     <artifactId>startup-applications</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.7.0</version>
   </parent>
   <artifactId>startup-fanout</artifactId>
 
