@@ -15,7 +15,7 @@ import org.springframework.context.support.AbstractApplicationContext;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 
-/** Warns, once per class, about a published event that is meant for fanout and is not appended. Thread-safe. */
+/** Warns, once per class, about a published event that is meant for fanout and is not appended, or misses a handler. Thread-safe. */
 public final class UnstoredEventListener implements ApplicationListener<PayloadApplicationEvent<?>> {
 
     private static final Logger LOG = LoggerFactory.getLogger(UnstoredEventListener.class);
@@ -36,11 +36,13 @@ public final class UnstoredEventListener implements ApplicationListener<PayloadA
             return;
         }
         if (AnnotatedElementUtils.hasAnnotation(type, FanoutEvent.class)) {
-            if (checked.add(type)
-                    && BeanFactoryUtils.beanNamesForTypeIncludingAncestors(
-                                            context, PublishedEventListener.class, true, false)
-                                    .length
-                            == 0) {
+            if (!checked.add(type)) {
+                return;
+            }
+            context.getBeanProvider(HandlerRegistry.class).forEach(registry -> EventSubclasses.check(type, registry));
+            if (BeanFactoryUtils.beanNamesForTypeIncludingAncestors(context, PublishedEventListener.class, true, false)
+                            .length
+                    == 0) {
                 LOG.warn(
                         "{} has @FanoutEvent, but is not stored, because fanout has no DataSource. Define one, mark one of several with @FanoutDataSource, or set fanout.enabled=false",
                         type.getName());
