@@ -27,6 +27,7 @@ public interface Codec {
 
     /**
      * Creates a codec with the settings and modules that a Jackson 2 mapper has now. The mapper is not modified.
+     * A decoded time keeps its stored offset, unless the mapper has a time zone.
      *
      * @param mapper a {@code com.fasterxml.jackson.databind.ObjectMapper}; declared as {@code Object} so that
      *     reflection on this interface works without Jackson 2
@@ -34,11 +35,24 @@ public interface Codec {
      * @throws IllegalArgumentException if the argument is not a Jackson 2 mapper for JSON
      */
     static Codec jackson2(Object mapper) {
-        return Codecs.jackson2(mapper);
+        return jackson2(mapper, true);
+    }
+
+    /**
+     * As {@link #jackson2(Object)}, with a choice about the offsets of times.
+     *
+     * @param mapper a Jackson 2 mapper for JSON
+     * @param keepOffsets false to follow {@code ADJUST_DATES_TO_CONTEXT_TIME_ZONE} even if the mapper has no time zone
+     * @return a new codec
+     * @since 0.7.0
+     */
+    static Codec jackson2(Object mapper, boolean keepOffsets) {
+        return Codecs.jackson2(mapper, keepOffsets);
     }
 
     /**
      * Creates a codec with the settings and modules of a Jackson 3 mapper.
+     * A decoded time keeps its stored offset, unless the mapper has a time zone.
      *
      * @param mapper a {@code tools.jackson.databind.ObjectMapper}; declared as {@code Object} so that reflection on
      *     this interface works without Jackson 3
@@ -46,7 +60,19 @@ public interface Codec {
      * @throws IllegalArgumentException if the argument is not a Jackson 3 mapper for JSON
      */
     static Codec jackson3(Object mapper) {
-        return Codecs.jackson3(mapper);
+        return jackson3(mapper, true);
+    }
+
+    /**
+     * As {@link #jackson3(Object)}, with a choice about the offsets of times.
+     *
+     * @param mapper a Jackson 3 mapper for JSON
+     * @param keepOffsets false to follow {@code ADJUST_DATES_TO_CONTEXT_TIME_ZONE} even if the mapper has no time zone
+     * @return a new codec
+     * @since 0.7.0
+     */
+    static Codec jackson3(Object mapper, boolean keepOffsets) {
+        return Codecs.jackson3(mapper, keepOffsets);
     }
 
     /**
@@ -81,8 +107,8 @@ public interface Codec {
      * Reads an object from JSON.
      *
      * <p>The Jackson codecs also restore a field that Jackson writes but would not set, such as a random id or the current
-     * time. They leave shared instances and values computed from the payload alone, and log a warning if those differ from
-     * the JSON. To find that out they decode the object again, also with changed values.
+     * time. They leave shared instances and masked values alone, and log a warning if those differ from the JSON. To
+     * recognize a shared instance, they decode the object a second time.
      *
      * @param <P> the target type
      * @param json one JSON document
@@ -109,6 +135,21 @@ public interface Codec {
                 getClass().getName() + " cannot decode the generic type " + type.getTypeName()
                         + ": override Codec.decodeGeneric, or wrap the value in a class",
                 null);
+    }
+
+    /**
+     * Reads a payload that an {@link Upcaster} has changed. The default implementation calls {@link #decode} or {@link
+     * #decodeGeneric}. During that call, the Jackson codecs restore generated ids and times, but no field that the
+     * constructor may have computed from its arguments.
+     *
+     * @param json one JSON document
+     * @param type the target type
+     * @return the object; null for the JSON value {@code null}
+     * @throws CodecException if the document does not fit the type
+     * @since 0.7.0
+     */
+    default @Nullable Object decodeUpcast(String json, Type type) {
+        return Codecs.decodeUpcast(this, json, type);
     }
 
     /**

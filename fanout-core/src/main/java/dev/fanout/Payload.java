@@ -17,10 +17,12 @@ public final class Payload {
 
     private final String json;
     private final Codec codec;
+    private final boolean upcast;
 
-    private Payload(String json, Codec codec) {
+    private Payload(String json, Codec codec, boolean upcast) {
         this.json = Objects.requireNonNull(json, "json");
         this.codec = Objects.requireNonNull(codec, "codec");
+        this.upcast = upcast;
     }
 
     /**
@@ -31,7 +33,12 @@ public final class Payload {
      * @return the payload
      */
     public static Payload of(String json, Codec codec) {
-        return new Payload(json, codec);
+        return new Payload(json, codec, false);
+    }
+
+    /** Returns an upcaster's result. The same text, as after a rename, decodes as it did before. */
+    Payload upcastTo(String newJson, Codec newCodec) {
+        return new Payload(newJson, newCodec, upcast || !json.equals(newJson));
     }
 
     /**
@@ -52,7 +59,7 @@ public final class Payload {
      * @throws CodecException if the document does not fit the class
      */
     public <P> @Nullable P as(Class<P> type) {
-        return codec.decode(json, type);
+        return upcast ? as((Type) type) : codec.decode(json, type);
     }
 
     /**
@@ -66,7 +73,8 @@ public final class Payload {
      */
     @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
     public <P> @Nullable P as(Type type) {
-        return (P) codec.decodeGeneric(json, Objects.requireNonNull(type, "type"));
+        Objects.requireNonNull(type, "type");
+        return (P) (upcast ? codec.decodeUpcast(json, type) : codec.decodeGeneric(json, type));
     }
 
     @Override

@@ -187,7 +187,7 @@ public final class Upcaster {
 
     private Payload convert(Event event, Codec codec) {
         try {
-            return Payload.of(conversion.apply(event, codec), codec);
+            return event.payload().upcastTo(conversion.apply(event, codec), codec);
         } catch (RuntimeException failure) {
             // A default tombstone can share its type with tombstones that have data, but has nothing to convert.
             if (event.deleted() && event.payload().json().strip().equals("null")) {

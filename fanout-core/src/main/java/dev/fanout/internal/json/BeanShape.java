@@ -73,7 +73,7 @@ record BeanShape(Class<?> type, List<Field> written, List<Field> unwrittenInputs
                         || !Modifier.isAbstract(type.getModifiers()));
     }
 
-    static boolean hasSetter(Class<?> type, Field field) {
+    private static boolean hasSetter(Class<?> type, Field field) {
         String name = field.getName();
         List<String> names = List.of(name, PayloadClasses.prefixed("set", name), PayloadClasses.prefixed("with", name));
         return PayloadClasses.hierarchy(type)
@@ -89,7 +89,7 @@ record BeanShape(Class<?> type, List<Field> written, List<Field> unwrittenInputs
     }
 
     /** Without parameter names, the constructor must have one parameter for each field of this field's type. */
-    static boolean takes(Constructor<?> constructor, Field field) {
+    private static boolean takes(Constructor<?> constructor, Field field) {
         List<Parameter> candidates = Arrays.stream(constructor.getParameters())
                 .filter(parameter -> parameter.getType() == field.getType() && !isExcluded(parameter))
                 .toList();

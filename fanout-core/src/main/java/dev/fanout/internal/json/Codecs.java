@@ -4,6 +4,7 @@ package dev.fanout.internal.json;
 import dev.fanout.Codec;
 import dev.fanout.CodecException;
 import dev.fanout.StartRefusedException;
+import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -11,6 +12,7 @@ import java.util.Objects;
 import java.util.ServiceConfigurationError;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,6 +20,9 @@ import org.slf4j.LoggerFactory;
 public final class Codecs {
 
     private static final Logger LOG = LoggerFactory.getLogger(Codecs.class);
+
+    /** A thread-local, so that it also reaches a Jackson codec that the application's codec wraps. */
+    private static final ThreadLocal<Boolean> UPCAST = ThreadLocal.withInitial(() -> false);
 
     private Codecs() {}
 
@@ -62,15 +67,30 @@ public final class Codecs {
     }
 
     /** Implements {@link Codec#jackson2}. */
-    public static Codec jackson2(Object mapper) {
+    public static Codec jackson2(Object mapper, boolean keepOffsets) {
         require(mapper, "com.fasterxml.jackson.databind.ObjectMapper");
-        return Jackson2Codec.of(mapper);
+        return Jackson2Codec.of(mapper, keepOffsets);
     }
 
     /** Implements {@link Codec#jackson3}. */
-    public static Codec jackson3(Object mapper) {
+    public static Codec jackson3(Object mapper, boolean keepOffsets) {
         require(mapper, "tools.jackson.databind.ObjectMapper");
-        return Jackson3Codec.of(mapper);
+        return Jackson3Codec.of(mapper, keepOffsets);
+    }
+
+    /** Implements {@link Codec#decodeUpcast}. */
+    public static @Nullable Object decodeUpcast(Codec codec, String json, Type type) {
+        boolean outer = UPCAST.get();
+        UPCAST.set(true);
+        try {
+            return type instanceof Class<?> plain ? codec.decode(json, plain) : codec.decodeGeneric(json, type);
+        } finally {
+            UPCAST.set(outer);
+        }
+    }
+
+    static boolean isDecodingUpcast() {
+        return UPCAST.get();
     }
 
     private static void require(Object mapper, String className) {

@@ -46,7 +46,6 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
                 .findAndAddModules()
                 .addModule(new SimpleModule("fanout-month").addDeserializer(Month.class, new MonthDeserializer()))
                 .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-                .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
                 .build();
         // Jackson 2 writes dates as timestamps, which have no offset.
         JsonFormat.Value text = JsonFormat.Value.forShape(JsonFormat.Shape.STRING);
@@ -71,8 +70,8 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
         }
     }
 
-    static Codec of(Object mapper) {
-        return new Jackson2Codec((ObjectMapper) mapper);
+    static Codec of(Object mapper, boolean keepOffsets) {
+        return new Jackson2Codec((ObjectMapper) mapper, keepOffsets);
     }
 
     /** {@link ObjectMapper#copy} throws for an application's subclass that does not override it. */
@@ -87,11 +86,18 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
 
     /** Creates a codec from a copy of the application's mapper. */
     public Jackson2Codec(ObjectMapper mapper) {
+        this(mapper, true);
+    }
+
+    private Jackson2Codec(ObjectMapper mapper, boolean keepOffsets) {
         Codecs.requireJson(mapper, mapper.getFactory().getFormatName());
         this.mapper = new MapperCopy(mapper)
                 .registerModule(new Jackson2ForeignTreeModule())
                 .registerModule(new Jackson2LostFieldsModule(roundTrips))
                 .registerModule(Jackson2Restorer.module(this::mapper));
+        if (keepOffsets && !mapper.getDeserializationConfig().hasExplicitTimeZone()) {
+            this.mapper.disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
+        }
         this.strict = JsonFactory.builder()
                 .streamReadConstraints(limits(mapper.getFactory().streamReadConstraints()))
                 .build();

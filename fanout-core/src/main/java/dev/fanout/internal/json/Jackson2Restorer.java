@@ -165,20 +165,16 @@ final class Jackson2Restorer extends BeanDeserializerModifier {
                 target.unread()
                         .restore(
                                 value,
-                                stored,
                                 name -> stored.get(names.transform(name)),
-                                json -> decodeAgain(json, tokens, context),
+                                () -> decodeAgain(tokens, context),
                                 (property, field) -> read(tokens.asParserOnFirstToken(), context, property, field));
             }
             return value;
         }
 
         /** Uses a new context, because a context refuses an object id that it has seen. */
-        private Object decodeAgain(@Nullable String json, TokenBuffer tokens, DeserializationContext first)
-                throws IOException {
-            JsonParser parser = json == null
-                    ? tokens.asParser()
-                    : target.mapper().getFactory().createParser(json);
+        private Object decodeAgain(TokenBuffer tokens, DeserializationContext first) throws IOException {
+            JsonParser parser = tokens.asParser();
             parser.nextToken();
             var context = ((DefaultDeserializationContext) first)
                     .createInstance(first.getConfig(), parser, target.mapper().getInjectableValues());

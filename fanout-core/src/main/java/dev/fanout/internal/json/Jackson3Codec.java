@@ -31,21 +31,25 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
 
     /** Creates a codec with its own mapper and the modules found on the class path. */
     public Jackson3Codec() {
-        this(JsonMapper.builder()
-                .findAndAddModules()
-                .disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
-                .build());
+        this(JsonMapper.builder().findAndAddModules().build());
     }
 
-    static Codec of(Object mapper) {
-        return new Jackson3Codec((ObjectMapper) mapper);
+    static Codec of(Object mapper, boolean keepOffsets) {
+        return new Jackson3Codec((ObjectMapper) mapper, keepOffsets);
     }
 
     /** Creates a codec from a copy of the application's mapper. */
     public Jackson3Codec(ObjectMapper mapper) {
+        this(mapper, true);
+    }
+
+    private Jackson3Codec(ObjectMapper mapper, boolean keepOffsets) {
         Codecs.requireJson(mapper, mapper.tokenStreamFactory().getFormatName());
-        this.mapper = mapper.rebuild()
-                .addModule(new Jackson3ForeignTreeModule())
+        var copy = mapper.rebuild();
+        if (keepOffsets && !mapper.deserializationConfig().hasExplicitTimeZone()) {
+            copy.disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
+        }
+        this.mapper = copy.addModule(new Jackson3ForeignTreeModule())
                 .addModule(new Jackson3LostFieldsModule(roundTrips))
                 .addModule(Jackson3Restorer.module(this::mapper))
                 .build();

@@ -158,9 +158,8 @@ final class Jackson3Restorer extends ValueDeserializerModifier {
                 target.unread()
                         .restore(
                                 value,
-                                stored,
                                 name -> stored.get(names.transform(name)),
-                                json -> decodeAgain(json, tokens),
+                                () -> decodeAgain(tokens),
                                 (property, field) ->
                                         read(tokens.asParserOnFirstToken(context), context, property, field));
             }
@@ -168,10 +167,10 @@ final class Jackson3Restorer extends ValueDeserializerModifier {
         }
 
         /** Uses a new context, because a context refuses an object id that it has seen. */
-        private Object decodeAgain(@Nullable String json, TokenBuffer tokens) {
+        private Object decodeAgain(TokenBuffer tokens) {
             var context = target.mapper()._deserializationContext();
             context.setAttribute(Restoring.class, true);
-            JsonParser parser = json == null ? tokens.asParser(context) : context.createParser(json);
+            JsonParser parser = tokens.asParser(context);
             parser.nextToken();
             return super.deserialize(context.assignAndReturnParser(parser), context);
         }

@@ -7,13 +7,13 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.time.temporal.Temporal;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -26,17 +26,14 @@ import org.slf4j.LoggerFactory;
  * Jackson 3 skips every final field, and both versions skip those that a builder lacks.
  *
  * <p>If such a property differs from the document, the document is decoded a second time, which reveals a shared instance. In
- * a new object, the field is set unless it is masked or follows from the payload. A final field cannot follow from it if its
- * constructor has no arguments. Any other field is examined once, by decoding {@link JsonVariants}. Thread-safe.
+ * a new object, the field is set unless it is masked. After an upcast, the stored value of a computed field may be stale, so
+ * only generated values are restored. Application code receives no value that is not in the document. Thread-safe.
  *
  * @param <P> the definition of a property in Jackson 2 or 3
  */
 final class UnreadProperties<P> {
 
     private static final Logger LOG = LoggerFactory.getLogger(UnreadProperties.class);
-
-    /** A random boolean has the same value in that many decodings once in four billion times. */
-    private static final int REPEATS = 32;
 
     /** A property that Jackson writes, with its name in JSON and the type of its getter. */
     record Written<P>(
@@ -67,12 +64,6 @@ final class UnreadProperties<P> {
         Object read(P property, Field field) throws Exception;
     }
 
-    /** Decodes without restoring anything: the given JSON, or the stored document if that is null. */
-    interface Decoder {
-        @Nullable
-        Object decode(@Nullable String json) throws Exception;
-    }
-
     /** If {@code exact}, the field has the name and the type of the property. Otherwise it is only a candidate. */
     private record Unread<P>(
             P definition, String name, @Nullable Field field, boolean exact) {}
@@ -80,7 +71,7 @@ final class UnreadProperties<P> {
     private final List<Unread<P>> unread = new ArrayList<>();
     private final Function<Object, Function<String, ?>> writer;
     private final boolean hasArguments;
-    private final Map<Field, Boolean> restorable = new ConcurrentHashMap<>();
+    private final Set<Field> varying = ConcurrentHashMap.newKeySet();
     private final Set<String> reported = ConcurrentHashMap.newKeySet();
 
     /**
@@ -135,9 +126,13 @@ final class UnreadProperties<P> {
         return unread.isEmpty();
     }
 
-    /** Gives a decoded object the stored values that do not follow from the payload, and warns once about each other one. */
+    /**
+     * Gives a decoded object its stored values, and warns once about each one that it leaves.
+     *
+     * @param decoder decodes the document again, without restoring anything
+     */
     @SuppressWarnings("ReferenceEquality") // a creator may return a shared instance
-    void restore(Object value, Object document, Function<String, ?> stored, Decoder decoder, Reader<P> reader) {
+    void restore(Object value, Function<String, ?> stored, Callable<?> decoder, Reader<P> reader) {
         Function<String, ?> decoded = write(value);
         Object twin = null;
         for (Unread<P> property : unread) {
@@ -150,14 +145,14 @@ final class UnreadProperties<P> {
             Field field = property.field();
             try {
                 if (field != null && field.trySetAccessible()) {
-                    twin = twin == null ? decoder.decode(null) : twin;
+                    twin = twin == null ? decoder.call() : twin;
                     Object before = field.get(value);
                     if (twin != value
                             && value.getClass().isInstance(twin)
                             && !isMasked(property, before, actual)
-                            && isRestorable(field, value, twin, document, decoder)) {
+                            && (!Codecs.isDecodingUpcast() || isGenerated(field, value, twin))) {
                         field.set(value, reader.read(property.definition(), field));
-                        if (property.exact() || has(value, property, expected)) {
+                        if ((property.exact() && !isScaled(value, property, field)) || has(value, property, expected)) {
                             continue;
                         }
                         field.set(value, before);
@@ -172,10 +167,11 @@ final class UnreadProperties<P> {
             }
             if (decoded != null && reported.add(property.name())) {
                 LOG.warn(
-                        "A decoded {} has another value of '{}' than was stored, because Jackson does not set that property."
+                        "{} {} has another value of '{}' than was stored, because Jackson does not set that property."
                                 + " Add a constructor parameter, builder method or setter for it, with a type that"
                                 + " Jackson can read. If the value may differ, for example because it is computed, mark"
                                 + " it with @JsonProperty(access = READ_ONLY)",
+                        Codecs.isDecodingUpcast() ? "After an upcast, a decoded" : "A decoded",
                         value.getClass().getName(),
                         property.name());
             }
@@ -191,52 +187,24 @@ final class UnreadProperties<P> {
                 && !unquoted(json).equals(unquoted(node(value)));
     }
 
-    private boolean isRestorable(Field field, Object value, @Nullable Object twin, Object document, Decoder decoder)
-            throws Exception {
-        var constructors = List.of(field.getDeclaringClass().getDeclaredConstructors());
+    /** A getter that converts a number does not show that while the field is zero, so this checks the restored value. */
+    private boolean isScaled(Object value, Unread<P> property, Field field) throws IllegalAccessException {
+        Function<String, ?> properties = field.get(value) instanceof Number ? write(value) : null;
+        return properties != null && isMasked(property, field.get(value), properties.apply(property.name()));
+    }
+
+    /** Returns whether the field's value has a source other than the payload, such as a random generator or a clock. */
+    private boolean isGenerated(Field field, Object value, @Nullable Object twin) throws IllegalAccessException {
         if (Modifier.isFinal(field.getModifiers())
-                && (!hasArguments || constructors.stream().allMatch(one -> one.getParameterCount() == 0))) {
+                && (!hasArguments
+                        || Stream.of(field.getDeclaringClass().getDeclaredConstructors())
+                                .allMatch(one -> one.getParameterCount() == 0))) {
             return true;
         }
         if (differs(field, value, twin)) {
-            restorable.put(field, true);
-        } else if (!restorable.containsKey(field)) {
-            boolean settable = BeanShape.hasSetter(field.getDeclaringClass(), field)
-                    || (constructors.size() > 1
-                            && constructors.stream()
-                                    .anyMatch(one ->
-                                            !Modifier.isPrivate(one.getModifiers()) && BeanShape.takes(one, field)));
-            boolean restore =
-                    (settable || !isInconclusive(field.get(value))) && !follows(field, value, document, decoder);
-            // Comes last, because a random value or a clock's tick also looks like the effect of a change.
-            for (int i = 0; i < REPEATS && !restore; i++) {
-                restore = differs(field, value, decoder.decode(null));
-            }
-            restorable.merge(field, restore, Boolean::logicalOr);
+            varying.add(field); // two later decodings may agree by chance
         }
-        return restorable.getOrDefault(field, false);
-    }
-
-    private boolean follows(Field field, Object value, Object document, Decoder decoder) {
-        boolean[] follows = {false};
-        JsonVariants.forEach(document.toString(), value.getClass(), json -> {
-            try {
-                follows[0] = follows[0] || differs(field, value, decoder.decode(json));
-                return true;
-            } catch (Exception | AssertionError invalid) {
-                return false;
-            }
-        });
-        return follows[0];
-    }
-
-    /** A flag, a count or a version is often computed or constant, although no changed document shows it. */
-    private static boolean isInconclusive(@Nullable Object value) {
-        return value instanceof Boolean
-                || value instanceof Enum
-                || (value instanceof Number && value instanceof Comparable && !isTime(value))
-                || ((value instanceof Collection || value instanceof Map)
-                        && value.getClass().getName().matches(".*(Immutable|Unmodifiable|Empty|Singleton).*"));
+        return varying.contains(field) || CurrentTime.matches(field.get(value));
     }
 
     private static boolean isTime(@Nullable Object value) {

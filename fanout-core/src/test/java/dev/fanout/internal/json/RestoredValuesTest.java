@@ -387,7 +387,7 @@ class RestoredValuesTest {
         }
     }
 
-    private static String logOf(Runnable work) {
+    static String logOf(Runnable work) {
         PrintStream before = System.err;
         ByteArrayOutputStream log = new ByteArrayOutputStream();
         System.setErr(new PrintStream(log, true, UTF_8));

@@ -4,9 +4,10 @@ package dev.fanout.spring.boot.internal;
 import dev.fanout.Codec;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContext;
 import org.springframework.util.ClassUtils;
 
@@ -16,8 +17,12 @@ public final class ApplicationCodec {
     private static final Logger LOG = LoggerFactory.getLogger(ApplicationCodec.class);
 
     // Class names, because either version may be absent.
-    private static final Jackson JACKSON2 = new Jackson("com.fasterxml.jackson.databind.ObjectMapper", Codec::jackson2);
-    private static final Jackson JACKSON3 = new Jackson("tools.jackson.databind.ObjectMapper", Codec::jackson3);
+    private static final Jackson JACKSON2 = new Jackson(
+            "com.fasterxml.jackson.databind.ObjectMapper",
+            Codec::jackson2,
+            List.of("spring.jackson.deserialization", "spring.jackson2.deserialization"));
+    private static final Jackson JACKSON3 = new Jackson(
+            "tools.jackson.databind.ObjectMapper", Codec::jackson3, List.of("spring.jackson.datatype.datetime"));
 
     private ApplicationCodec() {}
 
@@ -37,7 +42,16 @@ public final class ApplicationCodec {
                 .orElseGet(Codec::defaultCodec);
     }
 
-    private record Jackson(String mapperClass, Function<Object, Codec> factory) {
+    private record Jackson(
+            String mapperClass, BiFunction<Object, Boolean, Codec> factory, List<String> featurePrefixes) {
+
+        /** Jackson enables the feature by default, so only the property shows that the application has chosen it. */
+        boolean configuresOffsets(ApplicationContext context) {
+            Binder binder = Binder.get(context.getEnvironment());
+            return featurePrefixes.stream()
+                    .anyMatch(prefix -> binder.bind(prefix + ".adjust-dates-to-context-time-zone", String.class)
+                            .isBound());
+        }
 
         Optional<Codec> codec(ApplicationContext context) {
             ClassLoader loader = Codec.class.getClassLoader();
@@ -50,7 +64,7 @@ public final class ApplicationCodec {
                 LOG.info("fanout uses none of the {} beans, because none is primary", mapperClass);
             }
             try {
-                return Optional.ofNullable(mapper).map(factory);
+                return Optional.ofNullable(mapper).map(bean -> factory.apply(bean, !configuresOffsets(context)));
             } catch (IllegalArgumentException notJson) {
                 LOG.info("fanout does not use the application's mapper bean: {}", notJson.getMessage());
                 return Optional.empty();

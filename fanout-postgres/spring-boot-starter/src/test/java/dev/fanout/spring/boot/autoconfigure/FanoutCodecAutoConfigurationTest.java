@@ -5,9 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Codec;
 import java.time.OffsetDateTime;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.util.ClassUtils;
 
 class FanoutCodecAutoConfigurationTest {
@@ -30,6 +35,40 @@ class FanoutCodecAutoConfigurationTest {
                 .withPropertyValues("spring.jackson.property-naming-strategy=SNAKE_CASE")
                 .run(context -> assertThat(context.getBean(Codec.class).encode(new Placed(7)))
                         .isEqualTo("{\"order_id\":7}"));
+    }
+
+    record Booked(OffsetDateTime offset, ZonedDateTime zoned) {}
+
+    @ParameterizedTest
+    @CsvSource({
+        "locale=en, 2025-07-01T00:30+02:00, 2025-06-30T22:30Z",
+        "date-format=yyyy-MM-dd, 2025-07-01T00:30+02:00, 2025-06-30T22:30Z",
+        "time-zone=UTC, 2025-06-30T22:30Z, 2025-06-30T22:30Z",
+        "time-zone=Asia/Tokyo, 2025-07-01T07:30+09:00, 2025-07-01T07:30+09:00",
+        "GROUP.adjust-dates-to-context-time-zone=true, 2025-06-30T22:30Z, 2025-06-30T22:30Z",
+        "GROUP.ADJUST_DATES_TO_CONTEXT_TIME_ZONE=true, 2025-06-30T22:30Z, 2025-06-30T22:30Z",
+        "GROUP.adjust-dates-to-context-time-zone=false, 2025-07-01T00:30+02:00, 2025-07-01T00:30+02:00"
+    })
+    void a_time_keeps_its_offset_unless_the_application_configures_otherwise(
+            String property, String fromCodec, String fromMapper) {
+        boolean boot3 = ClassUtils.isPresent(BOOT3_JACKSON, null);
+        ZonedDateTime time = ZonedDateTime.of(2025, 7, 1, 0, 30, 0, 0, ZoneId.of("Europe/Berlin"));
+
+        runner.withConfiguration(
+                        AutoConfigurations.of(ClassUtils.resolveClassName(boot3 ? BOOT3_JACKSON : BOOT4_JACKSON, null)))
+                .withPropertyValues(
+                        "spring.jackson." + property.replace("GROUP", boot3 ? "deserialization" : "datatype.datetime"))
+                .run(context -> {
+                    Codec codec = context.getBean(Codec.class);
+                    String json = codec.encode(new Booked(time.toOffsetDateTime(), time));
+                    Booked received = codec.decode(json, Booked.class);
+                    Object mapper = context.getBean(boot3 ? "jacksonObjectMapper" : "jacksonJsonMapper");
+                    Booked read = ReflectionTestUtils.invokeMethod(mapper, "readValue", json, Booked.class);
+
+                    assertThat(received.offset()).hasToString(fromCodec);
+                    assertThat(received.zoned().toOffsetDateTime()).hasToString(fromCodec);
+                    assertThat(read.offset()).hasToString(fromMapper);
+                });
     }
 
     @Test
