@@ -9,6 +9,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.ObjectIdGenerators;
 import dev.fanout.Codec;
+import dev.fanout.Upcaster;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneId;
@@ -34,6 +35,11 @@ class InventedValuesTest {
 
     static Stream<Codec> codecs() {
         return Stream.of(new Jackson2Codec(), new Jackson3Codec());
+    }
+
+    private static <P> P upcast(Codec codec, String json, Class<P> type) {
+        return StoredValuesTest.upcast(codec, "{}", Upcaster.ofJson("sent", 1, old -> json))
+                .as(type);
     }
 
     static final class Vat {
@@ -82,11 +88,11 @@ class InventedValuesTest {
                 "\"total\":20,\"free\":true,\"due\":\"2020-01-01\",\"warnings\":[\"free\"],\"version\":1,\"id\":\"" + ID
                         + "\"}";
 
-        Line line = codec.decode("{\"quantity\":2,\"cents\":1000," + stale, Line.class);
+        Line line = upcast(codec, "{\"quantity\":2,\"cents\":1000," + stale, Line.class);
 
         assertThat(line).usingRecursiveComparison().ignoringFields("id").isEqualTo(new Line(2, 1000));
         assertThat(line.id).hasToString(ID);
-        assertThat(codec.decode("{\"quantity\":0,\"cents\":1000," + stale, Line.class).total)
+        assertThat(upcast(codec, "{\"quantity\":0,\"cents\":1000," + stale, Line.class).total)
                 .isZero();
     }
 
@@ -287,9 +293,10 @@ class InventedValuesTest {
                 {"speed":"SLOW","city":"Oslo","grams":2000,"sent":"2020-01-31","address":{"city":"old"},"words":["old"],
                  "size":"old","carrier":"old","due":"1999-01-01","user":"ada"}""";
 
-        assertThat(either.decode(json, Parcel.class))
+        assertThat(either.decode(json, Parcel.class).user).isEqualTo("ada");
+        assertThat(upcast(either, json, Parcel.class))
                 .extracting("address.city", "words", "size", "carrier", "due", "user")
-                .containsExactly("Oslo", List.of("Oslo"), "small", "road", LocalDate.of(2020, 2, 3), "ada");
+                .containsExactly("Oslo", List.of("Oslo"), "small", "road", LocalDate.of(2020, 2, 3), null);
     }
 
     @JsonIdentityInfo(generator = ObjectIdGenerators.IntSequenceGenerator.class)
