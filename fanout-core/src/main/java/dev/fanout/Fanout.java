@@ -57,12 +57,11 @@ import org.jspecify.annotations.Nullable;
  *       once.
  *   <li>A child receives the events of one entity in commit order. An external store that compares versions also
  *       rejects a late write from a paused node.
- *   <li>A graceful stop waits up to 30 seconds for running calls, and repeats none that succeeds in time. Consumers and
- *       subscribers start no further call. Projections stop next, so a consumer's last call can still use {@code
- *       awaitApplied}. No call starts once a lease may be lost.
- *   <li>A crash repeats about two seconds of work at most, and the running calls. A transactional handler holds its
- *       locks for 100 ms and one call, and sharing a transaction between events causes no deadlock. If you override
- *       the batch method, a call is a whole batch.
+ *   <li>A graceful stop repeats no call that succeeds within its timeout of 30 seconds.
+ *   <li>A process starts no call once another process may have taken over its work.
+ *   <li>A crash repeats at most the running calls and about two seconds of finished work.
+ *   <li>A transactional handler holds its locks for 100 ms and one call, and sharing a transaction between events
+ *       causes no deadlock. If you override the batch method, a call is a whole batch.
  *   <li>Network errors and timeouts are retried for about three days, across restarts.
  *   <li>A slow or failing child falls behind alone, and you can query its lag at any time.
  * </ul>
