@@ -20,6 +20,7 @@ final class CurrentTime {
     private CurrentTime() {}
 
     /** Allows a difference of under a minute, or of under one unit for a coarser type such as a date. */
+    @SuppressWarnings("JavaUtilDate") // java.sql.Date refuses toInstant()
     static boolean matches(@Nullable Object value) {
         if (value instanceof Date date) {
             return matches(Instant.ofEpochMilli(date.getTime()));
