@@ -85,14 +85,14 @@ final class EventSubclasses {
     private void warn() {
         if (!receiveBaseClass.isEmpty()) {
             LOG.warn(
-                    "{} shares the event type '{}' with its base class, so the handlers {} receive the base class, without the subclass's fields. Give the subclass a @FanoutEvent with its own type, and add a method that takes it to each of these handlers",
+                    "{} shares the event type '{}' with its base class, so the handlers {} receive an instance of the base class. Give the subclass a @FanoutEvent with its own type, and add a method that takes it to each of these handlers",
                     published.getName(),
                     type,
                     receiveBaseClass);
         }
         if (!receiveNothing.isEmpty()) {
             LOG.warn(
-                    "{} has its own event type '{}', so the handlers {} of its base class do not receive it. Add a method that takes the subclass to each of these handlers",
+                    "{} has its own event type '{}', so the handlers {} of its base class do not receive it. Add a method that takes the subclass to each of these handlers, which then receive its future events",
                     published.getName(),
                     type,
                     receiveNothing);
