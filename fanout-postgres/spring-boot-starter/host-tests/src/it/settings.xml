@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Reuses the outer build's downloads. Snapshots are disabled, so a previously installed fanout is never tested. -->
+<!-- Reuses the outer build's downloads. fanout comes from this build: invoker:install puts it into the private repository, which Maven reads first. -->
 <settings>
   <profiles>
     <profile>

@@ -320,10 +320,11 @@ public final class Engine<T> {
             declaredInstances.setPaused(false);
             notificationRouter.attach(node);
             LOG.info(
-                    "fanout started node={} streams={} children={}",
+                    "fanout started node={} streams={} children={} version={}",
                     engineConfig.nodeName(),
                     engineConfig.streams().size(),
-                    engineConfig.children().size());
+                    engineConfig.children().size(),
+                    LibraryVersion.NUMBER);
         }
     }
 
