@@ -139,17 +139,18 @@ public interface Codec {
 
     /**
      * Reads a payload that an {@link Upcaster} has changed. The default implementation calls {@link #decode} or {@link
-     * #decodeGeneric}. During that call, the Jackson codecs restore generated ids and times, but no field that the
-     * constructor may have computed from its arguments.
+     * #decodeGeneric}. During that call, the Jackson codecs compare it with the original to find the fields
+     * that the constructor computes from changed arguments.
      *
+     * @param original the document before the first upcaster
      * @param json one JSON document
      * @param type the target type
      * @return the object; null for the JSON value {@code null}
      * @throws CodecException if the document does not fit the type
      * @since 0.7.0
      */
-    default @Nullable Object decodeUpcast(String json, Type type) {
-        return Codecs.decodeUpcast(this, json, type);
+    default @Nullable Object decodeUpcast(String original, String json, Type type) {
+        return Codecs.decodeUpcast(this, original, json, type);
     }
 
     /**

@@ -17,12 +17,12 @@ public final class Payload {
 
     private final String json;
     private final Codec codec;
-    private final boolean upcast;
+    private final String original;
 
-    private Payload(String json, Codec codec, boolean upcast) {
+    private Payload(String json, Codec codec, String original) {
         this.json = Objects.requireNonNull(json, "json");
         this.codec = Objects.requireNonNull(codec, "codec");
-        this.upcast = upcast;
+        this.original = original;
     }
 
     /**
@@ -33,12 +33,12 @@ public final class Payload {
      * @return the payload
      */
     public static Payload of(String json, Codec codec) {
-        return new Payload(json, codec, false);
+        return new Payload(json, codec, json);
     }
 
     /** Returns an upcaster's result. The same text, as after a rename, decodes as it did before. */
     Payload upcastTo(String newJson, Codec newCodec) {
-        return new Payload(newJson, newCodec, upcast || !json.equals(newJson));
+        return new Payload(newJson, newCodec, original);
     }
 
     /**
@@ -59,7 +59,7 @@ public final class Payload {
      * @throws CodecException if the document does not fit the class
      */
     public <P> @Nullable P as(Class<P> type) {
-        return upcast ? as((Type) type) : codec.decode(json, type);
+        return json.equals(original) ? codec.decode(json, type) : as((Type) type);
     }
 
     /**
@@ -74,7 +74,7 @@ public final class Payload {
     @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
     public <P> @Nullable P as(Type type) {
         Objects.requireNonNull(type, "type");
-        return (P) (upcast ? codec.decodeUpcast(json, type) : codec.decodeGeneric(json, type));
+        return (P) (json.equals(original) ? codec.decodeGeneric(json, type) : codec.decodeUpcast(original, json, type));
     }
 
     @Override

@@ -6,6 +6,7 @@ import dev.fanout.CodecException;
 import dev.fanout.StartRefusedException;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -22,7 +23,7 @@ public final class Codecs {
     private static final Logger LOG = LoggerFactory.getLogger(Codecs.class);
 
     /** A thread-local, so that it also reaches a Jackson codec that the application's codec wraps. */
-    private static final ThreadLocal<Boolean> UPCAST = ThreadLocal.withInitial(() -> false);
+    private static final ThreadLocal<@Nullable OriginalPayload> UPCAST = new ThreadLocal<>();
 
     private Codecs() {}
 
@@ -78,10 +79,10 @@ public final class Codecs {
         return Jackson3Codec.of(mapper, keepOffsets);
     }
 
-    /** Implements {@link Codec#decodeUpcast}. */
-    public static @Nullable Object decodeUpcast(Codec codec, String json, Type type) {
-        boolean outer = UPCAST.get();
-        UPCAST.set(true);
+    /** Decodes the JSON that upcasters have made of {@code original}. */
+    public static @Nullable Object decodeUpcast(Codec codec, String original, String json, Type type) {
+        OriginalPayload outer = UPCAST.get();
+        UPCAST.set(new OriginalPayload(original, new HashMap<>()));
         try {
             return type instanceof Class<?> plain ? codec.decode(json, plain) : codec.decodeGeneric(json, type);
         } finally {
@@ -89,7 +90,7 @@ public final class Codecs {
         }
     }
 
-    static boolean isDecodingUpcast() {
+    static @Nullable OriginalPayload beforeUpcast() {
         return UPCAST.get();
     }
 

@@ -38,12 +38,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Applies {@link UnreadProperties} to the objects that Jackson 2 decodes, at any depth. Leaves other classes alone. */
-final class Jackson2Restorer extends BeanDeserializerModifier {
+final class Jackson2Restorer extends BeanDeserializerModifier implements UnreadProperties.Trees {
 
     private static final long serialVersionUID = 1L;
+    private static final ObjectMapper PLAIN = new ObjectMapper();
 
     private final transient Supplier<ObjectMapper> mapper;
 
@@ -94,12 +96,12 @@ final class Jackson2Restorer extends BeanDeserializerModifier {
             Set<String> read = new HashSet<>();
             bean.properties().forEachRemaining(property -> read.add(property.getName()));
             Set<String> ignored = new HashSet<>(description.getIgnoredPropertyNames());
-            ignored.addAll(
-                    JsonIgnoreProperties.Value.from(written.getClassInfo().getAnnotation(JsonIgnoreProperties.class))
-                            .getIgnored());
-            boolean hasArguments = bean instanceof BuilderBasedDeserializer
-                    || bean.getValueInstantiator().canCreateFromObjectWith();
-            var unread = new UnreadProperties<>(type.getRawClass(), all, read, ignored, hasArguments, this::write);
+            var annotation = written.getClassInfo().getAnnotation(JsonIgnoreProperties.class);
+            ignored.addAll(JsonIgnoreProperties.Value.from(annotation).getIgnored());
+            var parameters = Stream.ofNullable(bean.getValueInstantiator().getFromObjectArguments(config));
+            var named = parameters.flatMap(Stream::of).map(BeanProperty::getName);
+            var arguments = bean instanceof BuilderBasedDeserializer ? read : Set.copyOf(named.toList());
+            var unread = new UnreadProperties<>(type.getRawClass(), all, read, ignored, arguments, this);
             return unread.isEmpty()
                     ? deserializer
                     : new Restoring(deserializer, new Target(type, unread, mapper.get()), NameTransformer.NOP);
@@ -114,7 +116,18 @@ final class Jackson2Restorer extends BeanDeserializerModifier {
         return build == null ? builder.getType() : build.getType();
     }
 
-    private Function<String, ?> write(Object value) {
+    @Override
+    public List<?> owners(String json, String name) throws IOException {
+        return mapper.get().readTree(json).findParents(name);
+    }
+
+    @Override
+    public Object unwrap(Object json) {
+        return PLAIN.convertValue(json, Object.class);
+    }
+
+    @Override
+    public Function<String, ?> write(Object value) {
         try {
             return mapper.get().readTree(mapper.get().writeValueAsString(value))::get;
         } catch (IOException failure) {
@@ -145,10 +158,8 @@ final class Jackson2Restorer extends BeanDeserializerModifier {
 
         @Override
         public JsonDeserializer<Object> unwrappingDeserializer(NameTransformer prefix) {
-            return new Restoring(
-                    _delegatee.unwrappingDeserializer(prefix),
-                    target,
-                    NameTransformer.chainedTransformer(prefix, names));
+            NameTransformer chained = NameTransformer.chainedTransformer(prefix, names);
+            return new Restoring(_delegatee.unwrappingDeserializer(prefix), target, chained);
         }
 
         @Override
@@ -162,19 +173,17 @@ final class Jackson2Restorer extends BeanDeserializerModifier {
             Object value = super.deserialize(tokens.asParserOnFirstToken(), context);
             if (target.type().getRawClass().isInstance(value)) {
                 JsonNode stored = context.readTree(tokens.asParserOnFirstToken());
-                target.unread()
-                        .restore(
-                                value,
-                                name -> stored.get(names.transform(name)),
-                                () -> decodeAgain(tokens, context),
-                                (property, field) -> read(tokens.asParserOnFirstToken(), context, property, field));
+                UnreadProperties.Reader<BeanPropertyDefinition> reader =
+                        (property, field) -> read(tokens.asParserOnFirstToken(), context, property, field);
+                target.unread.restore(value, stored, names::transform, json -> again(json, tokens, context), reader);
             }
             return value;
         }
 
         /** Uses a new context, because a context refuses an object id that it has seen. */
-        private Object decodeAgain(TokenBuffer tokens, DeserializationContext first) throws IOException {
-            JsonParser parser = tokens.asParser();
+        private Object again(@Nullable String json, TokenBuffer tokens, DeserializationContext first)
+                throws IOException {
+            JsonParser parser = json != null ? target.mapper().createParser(json) : tokens.asParser();
             parser.nextToken();
             var context = ((DefaultDeserializationContext) first)
                     .createInstance(first.getConfig(), parser, target.mapper().getInjectableValues());
@@ -194,12 +203,9 @@ final class Jackson2Restorer extends BeanDeserializerModifier {
                 return context.findRootValueDeserializer(type).getNullValue(context);
             }
             AnnotatedMember accessor = property.getAccessor();
-            return accessor.hasAnnotation(JsonFormat.class)
-                    ? context.readPropertyValue(
-                            object,
-                            new BeanProperty.Std(property.getFullName(), type, null, accessor, property.getMetadata()),
-                            type)
-                    : context.readValue(object, type);
+            var owned = new BeanProperty.Std(property.getFullName(), type, null, accessor, property.getMetadata());
+            boolean formatted = accessor.hasAnnotation(JsonFormat.class);
+            return formatted ? context.readPropertyValue(object, owned, type) : context.readValue(object, type);
         }
     }
 }

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
@@ -39,9 +40,10 @@ import tools.jackson.databind.util.NameTransformer;
 import tools.jackson.databind.util.TokenBuffer;
 
 /** Applies {@link UnreadProperties} to the objects that Jackson 3 decodes, at any depth. Leaves other classes alone. */
-final class Jackson3Restorer extends ValueDeserializerModifier {
+final class Jackson3Restorer extends ValueDeserializerModifier implements UnreadProperties.Trees {
 
     private static final long serialVersionUID = 1L;
+    private static final ObjectMapper PLAIN = new ObjectMapper();
 
     private final transient Supplier<ObjectMapper> mapper;
 
@@ -92,12 +94,12 @@ final class Jackson3Restorer extends ValueDeserializerModifier {
             Set<String> read = new HashSet<>();
             bean.properties().forEachRemaining(property -> read.add(property.getName()));
             Set<String> ignored = new HashSet<>(description.get().getIgnoredPropertyNames());
-            ignored.addAll(
-                    JsonIgnoreProperties.Value.from(written.getClassInfo().getAnnotation(JsonIgnoreProperties.class))
-                            .getIgnored());
-            boolean hasArguments = bean instanceof BuilderBasedDeserializer
-                    || bean.getValueInstantiator().canCreateFromObjectWith();
-            var unread = new UnreadProperties<>(type.getRawClass(), all, read, ignored, hasArguments, this::write);
+            var annotation = written.getClassInfo().getAnnotation(JsonIgnoreProperties.class);
+            ignored.addAll(JsonIgnoreProperties.Value.from(annotation).getIgnored());
+            var parameters = Stream.ofNullable(bean.getValueInstantiator().getFromObjectArguments(config));
+            var named = parameters.flatMap(Stream::of).map(BeanProperty::getName);
+            var arguments = bean instanceof BuilderBasedDeserializer ? read : Set.copyOf(named.toList());
+            var unread = new UnreadProperties<>(type.getRawClass(), all, read, ignored, arguments, this);
             return unread.isEmpty()
                     ? deserializer
                     : new Restoring(deserializer, new Target(type, unread, mapper.get()), NameTransformer.NOP);
@@ -112,7 +114,18 @@ final class Jackson3Restorer extends ValueDeserializerModifier {
         return build == null ? builder.getType() : build.getType();
     }
 
-    private Function<String, ?> write(Object value) {
+    @Override
+    public List<?> owners(String json, String name) {
+        return mapper.get().readTree(json).findParents(name);
+    }
+
+    @Override
+    public Object unwrap(Object json) {
+        return PLAIN.convertValue(json, Object.class);
+    }
+
+    @Override
+    public Function<String, ?> write(Object value) {
         return mapper.get().readTree(mapper.get().writeValueAsString(value))::get;
     }
 
@@ -138,10 +151,8 @@ final class Jackson3Restorer extends ValueDeserializerModifier {
         @Override
         public ValueDeserializer<Object> unwrappingDeserializer(
                 DeserializationContext context, NameTransformer prefix) {
-            return new Restoring(
-                    _delegatee.unwrappingDeserializer(context, prefix),
-                    target,
-                    NameTransformer.chainedTransformer(prefix, names));
+            NameTransformer chained = NameTransformer.chainedTransformer(prefix, names);
+            return new Restoring(_delegatee.unwrappingDeserializer(context, prefix), target, chained);
         }
 
         @Override
@@ -155,22 +166,18 @@ final class Jackson3Restorer extends ValueDeserializerModifier {
             Object value = super.deserialize(tokens.asParserOnFirstToken(context), context);
             if (target.type().getRawClass().isInstance(value)) {
                 JsonNode stored = context.readTree(tokens.asParserOnFirstToken(context));
-                target.unread()
-                        .restore(
-                                value,
-                                name -> stored.get(names.transform(name)),
-                                () -> decodeAgain(tokens),
-                                (property, field) ->
-                                        read(tokens.asParserOnFirstToken(context), context, property, field));
+                UnreadProperties.Reader<BeanPropertyDefinition> reader =
+                        (property, field) -> read(tokens.asParserOnFirstToken(context), context, property, field);
+                target.unread.restore(value, stored, names::transform, json -> again(json, tokens), reader);
             }
             return value;
         }
 
         /** Uses a new context, because a context refuses an object id that it has seen. */
-        private Object decodeAgain(TokenBuffer tokens) {
+        private Object again(@Nullable String json, TokenBuffer tokens) {
             var context = target.mapper()._deserializationContext();
             context.setAttribute(Restoring.class, true);
-            JsonParser parser = tokens.asParser(context);
+            JsonParser parser = json != null ? target.mapper().createParser(json) : tokens.asParser(context);
             parser.nextToken();
             return super.deserialize(context.assignAndReturnParser(parser), context);
         }
@@ -187,12 +194,9 @@ final class Jackson3Restorer extends ValueDeserializerModifier {
                 return context.findRootValueDeserializer(type).getNullValue(context);
             }
             AnnotatedMember accessor = property.getAccessor();
-            return accessor.hasAnnotation(JsonFormat.class)
-                    ? context.readPropertyValue(
-                            object,
-                            new BeanProperty.Std(property.getFullName(), type, null, accessor, property.getMetadata()),
-                            type)
-                    : context.readValue(object, type);
+            var owned = new BeanProperty.Std(property.getFullName(), type, null, accessor, property.getMetadata());
+            boolean formatted = accessor.hasAnnotation(JsonFormat.class);
+            return formatted ? context.readPropertyValue(object, owned, type) : context.readValue(object, type);
         }
     }
 }

@@ -3,19 +3,23 @@ package dev.fanout.internal.json;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import java.io.IOException;
 import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
+import java.math.BigDecimal;
 import java.time.temporal.Temporal;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Date;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,13 +31,14 @@ import org.slf4j.LoggerFactory;
  *
  * <p>If such a property differs from the document, the document is decoded a second time, which reveals a shared instance. In
  * a new object, the field is set unless it is masked. After an upcast, the stored value of a computed field may be stale, so
- * only generated values are restored. Application code receives no value that is not in the document. Thread-safe.
+ * the object is compared with that of the original payload. No argument is invented. Thread-safe.
  *
  * @param <P> the definition of a property in Jackson 2 or 3
  */
 final class UnreadProperties<P> {
 
     private static final Logger LOG = LoggerFactory.getLogger(UnreadProperties.class);
+    private static final long MAX_EPOCH_MILLIS = 100_000_000_000_000L;
 
     /** A property that Jackson writes, with its name in JSON and the type of its getter. */
     record Written<P>(
@@ -64,33 +69,44 @@ final class UnreadProperties<P> {
         Object read(P property, Field field) throws Exception;
     }
 
+    /** Decodes other JSON, or the same object again if that is null, without restoring anything. */
+    interface Decoder {
+        Object decode(@Nullable String json) throws IOException;
+    }
+
+    /** The JSON nodes of Jackson 2 or 3. */
+    interface Trees {
+        Function<String, ?> write(Object value);
+
+        /** Returns the objects, at any depth, that have a property. */
+        List<?> owners(String json, String name) throws IOException;
+
+        /** Returns a node as maps, lists and scalars. */
+        Object unwrap(Object node);
+    }
+
     /** If {@code exact}, the field has the name and the type of the property. Otherwise it is only a candidate. */
     private record Unread<P>(
             P definition, String name, @Nullable Field field, boolean exact) {}
 
     private final List<Unread<P>> unread = new ArrayList<>();
-    private final Function<Object, Function<String, ?>> writer;
-    private final boolean hasArguments;
+    private final Trees trees;
+    private final Set<String> read;
+    private final Set<String> arguments;
     private final Set<Field> varying = ConcurrentHashMap.newKeySet();
     private final Set<String> reported = ConcurrentHashMap.newKeySet();
 
-    /**
-     * Finds the unread properties.
-     *
-     * @param read the names of the properties that Jackson reads
-     * @param ignored the names of those that the application has told it to ignore
-     * @param hasArguments whether Jackson uses a builder, or a creator with parameters
-     * @param writer encodes an object, and returns the JSON nodes of its properties by name
-     */
+    /** The sets name the properties that Jackson reads, ignores, and passes to a builder or creator. */
     UnreadProperties(
             Class<?> type,
             List<Written<P>> written,
             Set<String> read,
             Set<String> ignored,
-            boolean hasArguments,
-            Function<Object, Function<String, ?>> writer) {
-        this.writer = writer;
-        this.hasArguments = hasArguments;
+            Set<String> arguments,
+            Trees trees) {
+        this.trees = trees;
+        this.read = read;
+        this.arguments = arguments;
         List<Field> fields = type.isRecord() || PayloadClasses.isInner(type) ? List.of() : PayloadClasses.fields(type);
         List<Field> spare = fields.stream()
                 .filter(field -> !field.getDeclaringClass().getName().startsWith("java."))
@@ -106,12 +122,10 @@ final class UnreadProperties<P> {
             List<Field> alike = spare.stream()
                     .filter(field -> property.type().isAssignableFrom(field.getType()))
                     .toList();
-            if (named != null) {
-                unread.add(new Unread<>(
-                        property.definition(), property.name(), named, named.getType() == property.type()));
-            } else if (!spare.isEmpty()) { // otherwise the getter computes its value
-                unread.add(new Unread<>(
-                        property.definition(), property.name(), alike.size() == 1 ? alike.get(0) : null, false));
+            if (named != null || !spare.isEmpty()) { // otherwise the getter computes its value
+                Field field = named == null && alike.size() == 1 ? alike.get(0) : named;
+                boolean exact = named != null && named.getType() == property.type();
+                unread.add(new Unread<>(property.definition(), property.name(), field, exact));
             }
         }
         if (read.isEmpty()
@@ -126,31 +140,31 @@ final class UnreadProperties<P> {
         return unread.isEmpty();
     }
 
-    /**
-     * Gives a decoded object its stored values, and warns once about each one that it leaves.
-     *
-     * @param decoder decodes the document again, without restoring anything
-     */
+    /** Gives a decoded object its stored values, and warns once about each one that it leaves. */
     @SuppressWarnings("ReferenceEquality") // a creator may return a shared instance
-    void restore(Object value, Function<String, ?> stored, Callable<?> decoder, Reader<P> reader) {
+    void restore(Object value, Object json, UnaryOperator<String> names, Decoder decoder, Reader<P> reader) {
+        Map<?, ?> stored = (Map<?, ?>) trees.unwrap(json);
         Function<String, ?> decoded = write(value);
         Object twin = null;
         for (Unread<P> property : unread) {
-            Object expected = stored.apply(property.name());
+            String name = names.apply(property.name());
+            Object expected = stored.get(name);
             Object actual = decoded == null ? null : decoded.apply(property.name());
             // An inexact property may follow from a field that has just been restored.
-            if (expected == null || expected.equals(actual) || (!property.exact() && has(value, property, expected))) {
+            if (!stored.containsKey(name)
+                    || same(property, expected, actual)
+                    || (!property.exact() && has(value, property, expected))) {
                 continue;
             }
             Field field = property.field();
             try {
                 if (field != null && field.trySetAccessible()) {
-                    twin = twin == null ? decoder.call() : twin;
+                    twin = twin == null ? decoder.decode(null) : twin;
                     Object before = field.get(value);
                     if (twin != value
                             && value.getClass().isInstance(twin)
                             && !isMasked(property, before, actual)
-                            && (!Codecs.isDecodingUpcast() || isGenerated(field, value, twin))) {
+                            && isValid(field, value, name, members(json), names, decoder)) {
                         field.set(value, reader.read(property.definition(), field));
                         if ((property.exact() && !isScaled(value, property, field)) || has(value, property, expected)) {
                             continue;
@@ -159,19 +173,15 @@ final class UnreadProperties<P> {
                     }
                 }
             } catch (Exception unreadable) {
-                // Jackson's message may quote the payload.
-                LOG.debug(
-                        "{} cannot be restored: {}",
-                        field,
-                        unreadable.getClass().getName());
+                LOG.debug("{} cannot be restored: {}", field, unreadable.getClass()); // the message may quote data
             }
             if (decoded != null && reported.add(property.name())) {
                 LOG.warn(
                         "{} {} has another value of '{}' than was stored, because Jackson does not set that property."
                                 + " Add a constructor parameter, builder method or setter for it, with a type that"
-                                + " Jackson can read. If the value may differ, for example because it is computed, mark"
+                                + " Jackson can read. Only if the value depends on other properties alone, mark"
                                 + " it with @JsonProperty(access = READ_ONLY)",
-                        Codecs.isDecodingUpcast() ? "After an upcast, a decoded" : "A decoded",
+                        Codecs.beforeUpcast() != null ? "After an upcast, a decoded" : "A decoded",
                         value.getClass().getName(),
                         property.name());
             }
@@ -184,7 +194,9 @@ final class UnreadProperties<P> {
         return json != null
                 && !converted
                 && !RoundTripCheck.isEmpty(value)
-                && !unquoted(json).equals(unquoted(node(value)));
+                && !json.toString()
+                        .replace("\"", "")
+                        .equals(String.valueOf(node(value)).replace("\"", ""));
     }
 
     /** A getter that converts a number does not show that while the field is zero, so this checks the restored value. */
@@ -193,18 +205,95 @@ final class UnreadProperties<P> {
         return properties != null && isMasked(property, field.get(value), properties.apply(property.name()));
     }
 
-    /** Returns whether the field's value has a source other than the payload, such as a random generator or a clock. */
-    private boolean isGenerated(Field field, Object value, @Nullable Object twin) throws IllegalAccessException {
-        if (Modifier.isFinal(field.getModifiers())
-                && (!hasArguments
-                        || Stream.of(field.getDeclaringClass().getDeclaredConstructors())
-                                .allMatch(one -> one.getParameterCount() == 0))) {
+    /** Returns whether the document's value of a field still holds after an upcast, if there was one. */
+    private boolean isValid(
+            Field field, Object value, String name, Map<?, ?> now, UnaryOperator<String> names, Decoder decoder)
+            throws IOException, IllegalAccessException {
+        OriginalPayload payload = Codecs.beforeUpcast();
+        if (payload == null) {
             return true;
         }
+        var owners = payload.owners().get(name);
+        if (owners == null) {
+            owners = trees.owners(payload.json(), name).stream()
+                    .collect(Collectors.groupingBy(one -> members(one).get(name)));
+            payload.owners().put(name, owners);
+        }
+        // An upcaster may move an object, so the property's value identifies the original.
+        Object original = owners.getOrDefault(now.get(name), List.of()).stream()
+                .min(Comparator.comparingLong(one -> changes(members(one), now, names)))
+                .orElse(null);
+        if (original == null || changes(members(original), now, names) == 0) {
+            return true; // the upcaster has set the value, or has changed no input
+        }
+        Map<?, ?> old = members(original);
+        Object baseline;
+        try {
+            boolean complete = arguments.stream().map(names).allMatch(key -> covers(old.get(key), now.get(key)));
+            baseline = complete ? decoder.decode(original.toString()) : null;
+        } catch (IOException | RuntimeException outdated) {
+            baseline = null;
+        }
+        Object twin = decoder.decode(null);
         if (differs(field, value, twin)) {
             varying.add(field); // two later decodings may agree by chance
         }
-        return varying.contains(field) || CurrentTime.matches(field.get(value));
+        Object first = field.get(value);
+        boolean time = isTime(first) && !(first instanceof Long id && id > MAX_EPOCH_MILLIS);
+        if (baseline == null) {
+            boolean onlyAdded = now.entrySet().containsAll(old.entrySet());
+            if (time && !onlyAdded && varying.contains(field) && reported.add(name)) {
+                LOG.warn("{} keeps its stored time. If it is computed, set '{}' in the upcaster", field, name);
+            }
+            return varying.contains(field) || (time && onlyAdded);
+        }
+        // A time that ignores the changed inputs follows the order of the three decodings.
+        return time
+                ? isOrdered(first, field.get(baseline)) && isOrdered(field.get(baseline), field.get(twin))
+                : varying.contains(field) || !differs(field, value, baseline);
+    }
+
+    private long changes(Map<?, ?> old, Map<?, ?> now, UnaryOperator<String> names) {
+        return Stream.concat(read.stream().map(names), old.keySet().stream().filter(now::containsKey))
+                .filter(key -> !Objects.equals(old.get(key), now.get(key)))
+                .count();
+    }
+
+    /** Returns whether the original has every member, so that Jackson passes no default in place of one. */
+    private static boolean covers(@Nullable Object old, @Nullable Object now) {
+        return (old instanceof Map<?, ?> before && now instanceof Map<?, ?> after)
+                ? after.keySet().stream().allMatch(key -> covers(before.get(key), after.get(key)))
+                : (old != null || now == null);
+    }
+
+    @SuppressWarnings("unchecked")
+    private static boolean isOrdered(Object first, Object second) {
+        return ((Comparable<Object>) first).compareTo(second) <= 0;
+    }
+
+    private boolean same(Unread<P> property, @Nullable Object expected, @Nullable Object actual) {
+        boolean set = property.field() != null
+                && Set.class.isAssignableFrom(property.field().getType());
+        return actual != null && plain(expected, set).equals(plain(trees.unwrap(actual), set));
+    }
+
+    private Map<?, ?> members(Object node) {
+        return (Map<?, ?>) plain(trees.unwrap(node), false);
+    }
+
+    /** Returns a form that compares numbers by value, and the elements of a set without order. */
+    private Object plain(@Nullable Object content, boolean set) {
+        Map<Object, Object> parts = new HashMap<>();
+        if (content instanceof Map<?, ?> members) {
+            members.forEach((name, member) -> parts.put(name, plain(member, false)));
+        } else if (content instanceof Iterable<?> elements) {
+            elements.forEach(one -> parts.put(set ? plain(one, false) : parts.size(), plain(one, false)));
+        } else if (content instanceof Number number && Double.isFinite(number.doubleValue())) {
+            return new BigDecimal(number.toString()).stripTrailingZeros();
+        } else {
+            return Optional.ofNullable(content);
+        }
+        return parts;
     }
 
     private static boolean isTime(@Nullable Object value) {
@@ -220,22 +309,18 @@ final class UnreadProperties<P> {
     }
 
     private @Nullable Object node(@Nullable Object value) {
-        return value == null ? null : writer.apply(Map.of("value", value)).apply("value");
+        return value == null ? null : trees.write(Map.of("value", value)).apply("value");
     }
 
-    private static String unquoted(@Nullable Object node) {
-        return String.valueOf(node).replace("\"", "");
-    }
-
-    private boolean has(Object value, Unread<P> property, Object expected) {
+    private boolean has(Object value, Unread<P> property, @Nullable Object expected) {
         Function<String, ?> properties = write(value);
-        return properties != null && expected.equals(properties.apply(property.name()));
+        return properties != null && same(property, expected, properties.apply(property.name()));
     }
 
     /** Returns null if Jackson cannot write the object. Its class may be meant only for reading. */
     private @Nullable Function<String, ?> write(Object value) {
         try {
-            return writer.apply(value);
+            return trees.write(value);
         } catch (RuntimeException unwritable) {
             return null;
         }

@@ -37,8 +37,8 @@ class InventedValuesTest {
         return Stream.of(new Jackson2Codec(), new Jackson3Codec());
     }
 
-    private static <P> P upcast(Codec codec, String json, Class<P> type) {
-        return StoredValuesTest.upcast(codec, "{}", Upcaster.ofJson("sent", 1, old -> json))
+    private static <P> P upcast(Codec codec, String old, String json, Class<P> type) {
+        return StoredValuesTest.upcast(codec, old, Upcaster.ofJson("sent", 1, unused -> json))
                 .as(type);
     }
 
@@ -88,11 +88,17 @@ class InventedValuesTest {
                 "\"total\":20,\"free\":true,\"due\":\"2020-01-01\",\"warnings\":[\"free\"],\"version\":1,\"id\":\"" + ID
                         + "\"}";
 
-        Line line = upcast(codec, "{\"quantity\":2,\"cents\":1000," + stale, Line.class);
+        Line line = upcast(
+                codec, "{\"quantity\":2,\"euros\":10," + stale, "{\"quantity\":2,\"cents\":1000," + stale, Line.class);
 
         assertThat(line).usingRecursiveComparison().ignoringFields("id").isEqualTo(new Line(2, 1000));
         assertThat(line.id).hasToString(ID);
-        assertThat(upcast(codec, "{\"quantity\":0,\"cents\":1000," + stale, Line.class).total)
+        assertThat(upcast(
+                                codec,
+                                "{\"quantity\":2,\"euros\":10," + stale,
+                                "{\"quantity\":0,\"cents\":1000," + stale,
+                                Line.class)
+                        .total)
                 .isZero();
     }
 
@@ -294,9 +300,13 @@ class InventedValuesTest {
                  "size":"old","carrier":"old","due":"1999-01-01","user":"ada"}""";
 
         assertThat(either.decode(json, Parcel.class).user).isEqualTo("ada");
-        assertThat(upcast(either, json, Parcel.class))
+        String old = json.replace("SLOW", "FAST")
+                .replace("Oslo", "Rome")
+                .replace("2000", "9000")
+                .replace("01-31", "01-01");
+        assertThat(upcast(either, old, json, Parcel.class))
                 .extracting("address.city", "words", "size", "carrier", "due", "user")
-                .containsExactly("Oslo", List.of("Oslo"), "small", "road", LocalDate.of(2020, 2, 3), null);
+                .containsExactly("Oslo", List.of("Oslo"), "small", "road", LocalDate.of(2020, 2, 3), "ada");
     }
 
     @JsonIdentityInfo(generator = ObjectIdGenerators.IntSequenceGenerator.class)

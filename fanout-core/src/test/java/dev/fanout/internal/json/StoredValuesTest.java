@@ -13,6 +13,7 @@ import dev.fanout.Event;
 import dev.fanout.Payload;
 import dev.fanout.Upcaster;
 import java.lang.reflect.Type;
+import java.math.BigDecimal;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneId;
@@ -20,7 +21,10 @@ import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
 import java.util.Date;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -107,6 +111,65 @@ class StoredValuesTest {
 
         assertThat(log).containsOnlyOnce("'fee'").containsOnlyOnce("'due'").contains("upcast");
         assertThat(codec.decode(INVOICE, Invoice.class).fee).isEqualTo(3);
+    }
+
+    @com.fasterxml.jackson.databind.annotation.JsonDeserialize(builder = Offer.Builder.class)
+    @tools.jackson.databind.annotation.JsonDeserialize(builder = Offer.Builder.class)
+    static final class Offer {
+        public final Instant at = Instant.now();
+        public final BigDecimal price = new BigDecimal("2E+2");
+        public final Set<Object> ids = new LinkedHashSet<>(List.of(1L, 2L));
+        public final Instant expires;
+
+        Offer(int days) {
+            expires = at.plus(days, ChronoUnit.DAYS);
+        }
+
+        static final class Builder {
+            public int days;
+
+            public Offer build() {
+                return new Offer(days);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("codecs")
+    void recomputesOnlyATimeThatDependsOnAChangedInput(Codec codec) {
+        Offer offer =
+                upcast(codec, "{\"days\":1,\"at\":0,\"expires\":86400}", EXTEND).as(Offer.class);
+
+        assertThat(offer.at).isEqualTo(Instant.EPOCH);
+        assertThat(offer.expires).isAfter(Instant.now());
+    }
+
+    @ParameterizedTest
+    @MethodSource("codecs")
+    void keepsAComputedValueThatEqualsTheStoredOne(Codec codec) {
+        assertThat(codec.decode("{\"price\":200,\"ids\":[2,1]}", Offer.class))
+                .extracting("price", "ids")
+                .containsExactly(new BigDecimal("2E+2"), Set.of(1L, 2L));
+    }
+
+    @ParameterizedTest
+    @MethodSource("codecs")
+    void restoresEveryFieldIfAnUpcasterChangesNoInput(Codec codec) {
+        for (String key : List.of("note", "days")) {
+            Upcaster upcaster = Upcaster.ofMap("sent", 1, invoice -> invoice.putIfAbsent(key, 1));
+
+            assertThat(upcast(codec, INVOICE, upcaster).as(Invoice.class))
+                    .extracting("due", "fee")
+                    .containsExactly(LocalDate.of(2025, 3, 15), 3);
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("codecs")
+    void aValueThatAnUpcasterSetsWins(Codec codec) {
+        Upcaster upcaster = Upcaster.ofMap("sent", 1, invoice -> invoice.putAll(Map.of("days", 30, "fee", 9)));
+
+        assertThat(upcast(codec, INVOICE, upcaster).as(Invoice.class).fee).isEqualTo(9);
     }
 
     static final class Product {

@@ -98,13 +98,10 @@ class ArchitectureTest {
             .dependOnClassesThat()
             .resideInAnyPackage("org.springframework..", "dev.fanout.spring");
 
-    /** {@code CurrentTime} compares a decoded field with the clock that the application's constructor has read. */
     @ArchTest
     static final ArchRule core_reads_no_clock = noClasses()
             .that()
             .resideInAnyPackage(CORE)
-            .and()
-            .doNotHaveFullyQualifiedName("dev.fanout.internal.json.CurrentTime")
             .should()
             .callMethodWhere(callTo(
                     "a clock",
