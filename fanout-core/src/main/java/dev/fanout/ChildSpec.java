@@ -46,6 +46,7 @@ public final class ChildSpec<T> {
     private @Nullable String filterFunction;
     private int concurrency = 1;
     private boolean latestOnly;
+    private boolean transactionPerEvent;
     private List<Duration> retrySchedule = List.of();
     private boolean inheritsRetrySchedule = true;
     private boolean retriesTransientFailures = true;
@@ -73,6 +74,7 @@ public final class ChildSpec<T> {
         this.filterFunction = other.filterFunction;
         this.concurrency = other.concurrency;
         this.latestOnly = other.latestOnly;
+        this.transactionPerEvent = other.transactionPerEvent;
         this.retrySchedule = other.retrySchedule;
         this.retriesTransientFailures = other.retriesTransientFailures;
         this.inheritsRetrySchedule = other.inheritsRetrySchedule;
@@ -275,6 +277,29 @@ public final class ChildSpec<T> {
         ChildSpec<T> copy = new ChildSpec<>(this);
         copy.concurrency = calls;
         return copy;
+    }
+
+    /**
+     * Gives each event of a transactional projection its own transaction. By default, consecutive events share one, which
+     * is faster on one thread. They then also share locks and local settings, and a failure repeats all their calls.
+     *
+     * @return the declaration
+     * @since 0.7.0
+     */
+    public ChildSpec<T> transactionPerEvent() {
+        ChildSpec<T> copy = new ChildSpec<>(this);
+        copy.transactionPerEvent = true;
+        return copy;
+    }
+
+    /**
+     * Returns whether {@link #transactionPerEvent()} is declared.
+     *
+     * @return true if events never share a transaction
+     * @since 0.7.0
+     */
+    public boolean isTransactionPerEvent() {
+        return transactionPerEvent;
     }
 
     /**

@@ -224,6 +224,15 @@ public interface FanoutListener {
     default void reloaded(String resource) {}
 
     /**
+     * Called when a transaction of several events was rolled back to end a lock conflict. Their calls are repeated.
+     *
+     * @param child the child's name
+     * @param partition the partition
+     * @since 0.7.0
+     */
+    default void conflicted(String child, int partition) {}
+
+    /**
      * Called about once a second during a rebuild, by one node of the cluster, and once when the rebuild ends.
      *
      * @param rebuild the progress or the final result

@@ -68,6 +68,7 @@ import dev.fanout.spi.internal.EmptiedSchemas;
 import dev.fanout.spi.internal.ErasureEvidence;
 import dev.fanout.spi.internal.Extensions;
 import dev.fanout.spi.internal.FilterHistories;
+import dev.fanout.spi.internal.GateCommits;
 import dev.fanout.spi.internal.HistoryPolicies;
 import dev.fanout.spi.internal.InstanceProbes;
 import dev.fanout.spi.internal.ItemRetries;
@@ -178,6 +179,7 @@ public final class PostgresStore implements Store<Connection> {
         extensions.register(EmptiedSchemas.class, new EmptiedSchema(storeContext));
         extensions.register(ErasureEvidence.class, erasures);
         extensions.register(FilterHistories.class, attachments);
+        extensions.register(GateCommits.class, GateCommits.SUPPORTED);
         extensions.register(HistoryPolicies.class, history);
         extensions.register(AcceptedLosses.class, new PostgresAcceptedLosses(storeContext));
         extensions.register(InstanceProbes.class, claims);

@@ -29,6 +29,7 @@ final class ChildMeters {
         SKIPPED,
         FILTERED,
         FAILED,
+        CONFLICTED,
         PARKED,
         LOST
     }

@@ -47,6 +47,11 @@ final class MetricsListener implements FanoutListener {
     }
 
     @Override
+    public void conflicted(String child, int partition) {
+        count(child, DeliveryOutcome.CONFLICTED, 1);
+    }
+
+    @Override
     public void parked(String child, int partition, Event event, String cause) {
         count(child, DeliveryOutcome.PARKED, 1);
     }

@@ -2,14 +2,11 @@
 package dev.fanout.internal.cursor;
 
 import dev.fanout.ChildSpec;
-import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.internal.cursor.CursorCheckpointer.Timing;
-import dev.fanout.internal.delivery.BatchDelivery;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.TimeSlice;
 import dev.fanout.internal.dispatch.Call;
-import dev.fanout.internal.dispatch.CheckpointContent;
 import dev.fanout.internal.dispatch.Dispatcher;
 import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.internal.dispatch.Window;
@@ -17,13 +14,9 @@ import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.WorkerHandle;
 import dev.fanout.internal.topology.LazyGenerationProjection;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.internal.BatchMethod;
 import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -41,6 +34,9 @@ final class CallRunner<T> {
 
     /** Keeps a checkpoint that is almost due from cutting a fast batch short. */
     private static final long MIN_SLICE = TimeSlice.LENGTH / 5;
+
+    /** How long one step starts transactions of single events. In a rebuild, each step costs two queries. */
+    private static final long STEP_NANOS = TimeSlice.LENGTH / 50;
 
     /** Storing a smaller batch takes too little time to be worth another thread. */
     private static final int BACKLOG_RECORDS = 512;
@@ -138,27 +134,37 @@ final class CallRunner<T> {
 
     private NextStep callHere() throws Exception {
         long passed = delivery.invoker.eventsPassed();
-        Call call = take(reader.isShared());
+        long begun = delivery.platform.nanoTime();
         DeliveryResult result = DeliveryResult.NOT_CALLED;
         try {
-            if (call != null) {
-                long due = scheduler.nextStep().nanos();
-                result = deliver(call, Math.min(TimeSlice.LENGTH, Math.max(MIN_SLICE, due)));
-            }
+            do {
+                result = callOnce();
+            } while (delivery.commitsGates
+                    && result.acknowledged() > 0
+                    && delivery.platform.nanoTime() - begun < STEP_NANOS);
         } finally {
-            if (call != null) {
-                complete(call, result);
-            }
             // A child stream has no projection.
             boolean forwards = delivery.childRuntime.forwardingTarget() != null;
             throttle.release(forwards ? result.acknowledged() : (int) (delivery.invoker.eventsPassed() - passed));
         }
         backlogEvents = result.failure() == null ? result.acknowledged() : 0;
-        boolean tookLong = call != null
-                && delivery.platform.nanoTime() - call.begun()
-                        >= scheduler.interval().toNanos();
-        checkpointWanted.set(tookLong);
+        checkpointWanted.set(
+                delivery.platform.nanoTime() - begun >= scheduler.interval().toNanos());
         return NextStep.NOW;
+    }
+
+    private DeliveryResult callOnce() throws Exception {
+        Call call = take(reader.isShared());
+        DeliveryResult result = DeliveryResult.NOT_CALLED;
+        if (call != null) {
+            try {
+                long due = scheduler.nextStep().nanos();
+                result = deliver(call, Math.min(TimeSlice.LENGTH, Math.max(MIN_SLICE, due)));
+            } finally {
+                complete(call, result);
+            }
+        }
+        return result;
     }
 
     private void startThreads(int count) {
@@ -227,9 +233,8 @@ final class CallRunner<T> {
         if (filterFailure != null) {
             return new DeliveryResult(List.of(filterFailure), false);
         }
-        try (CallBatch batch = new CallBatch(call, delivery.slice.next(nanos))) {
-            return delivery.batchDelivery.deliver(batch);
-        }
+        return delivery.batchDelivery.deliver(new CallBatch(
+                call, delivery.slice.next(nanos), Boolean.FALSE.equals(takesBatches), delivery, checkpointer));
     }
 
     /** Returns when the calls since the last invocation may be checkpointed. */
@@ -244,86 +249,5 @@ final class CallRunner<T> {
             return Timing.BACKGROUND;
         }
         return dispatcher.nextCallIn() == 0 && !throttle.isWaiting() ? Timing.DEFERRED : Timing.DEFERRABLE;
-    }
-
-    private final class CallBatch implements BatchDelivery.Batch, AutoCloseable {
-        private final Call call;
-        private final List<LogRecord> records;
-        private final TimeSlice slice;
-        private final boolean perEvent = Boolean.FALSE.equals(takesBatches);
-        private Optional<LogRecord> undone = Optional.empty();
-        private List<Outcome> outcomes = List.of();
-        private @Nullable CheckpointContent content;
-        private boolean locked;
-
-        CallBatch(Call call, TimeSlice slice) {
-            this.call = call;
-            this.records = call.records();
-            this.slice = slice;
-        }
-
-        @Override
-        public List<LogRecord> records() {
-            return records;
-        }
-
-        @Override
-        public boolean isPerEvent() {
-            return perEvent;
-        }
-
-        @Override
-        public int attempt(Event event) {
-            for (Slot slot : call.isRetry() ? call.slots() : List.<Slot>of()) {
-                if (slot.record().event().id().equals(event.id())) {
-                    long entity = slot.record().entityNo();
-                    return slot.failedAttempts() + delivery.retryTracker.attempts(entity) + 1;
-                }
-            }
-            return 1;
-        }
-
-        @Override
-        public TimeSlice slice() {
-            return slice;
-        }
-
-        @Override
-        public void prepareCheckpoint() {
-            undone = checkpointer.findUndone(window.pageEnds(call.slots()));
-        }
-
-        @Override
-        public boolean tryLockCheckpoint() {
-            locked = delivery.checkpointLock.tryLock();
-            return locked;
-        }
-
-        @Override
-        public void close() {
-            if (locked) {
-                delivery.checkpointLock.unlock();
-            }
-        }
-
-        @Override
-        public void conflicted() {
-            dispatcher.conflicted(call);
-        }
-
-        @Override
-        public Advance checkpoint(List<Outcome> acknowledged) {
-            CheckpointContent built =
-                    window.checkpointContent(delivery.cursorState.cursor().position(), call.slots(), acknowledged);
-            outcomes = acknowledged;
-            content = built;
-            return checkpointer.build(built, undone.or(() -> CursorCheckpointer.last(built.pageEnds())));
-        }
-
-        @Override
-        public void committed(Advance checkpoint) {
-            dispatcher.settle(call, outcomes);
-            checkpointer.committed(Objects.requireNonNull(content), checkpoint);
-        }
     }
 }

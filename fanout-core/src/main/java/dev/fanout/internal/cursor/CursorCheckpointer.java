@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a cursor's checkpoints, in order and one at a time. Most are written as soon as the {@link Window} has settled
- * something. An external projection saves time in two ways, unless it parks or loses a record:
+ * something. A projection whose calls contain no checkpoint saves time in two ways, unless it parks or loses a record:
  *
  * <ul>
  *   <li>While more calls are ready or traffic is sustained, checkpoints are written by time ({@link CheckpointScheduler}).
@@ -98,7 +98,7 @@ final class CursorCheckpointer<T> {
         boolean mayBatch = timing == Timing.DEFERRED && delivery.threads == 1 && now - urgentFrom < MAX_URGENT_DELAY;
         boolean deferrable = joinBackground()
                 && timing != Timing.NOW
-                && delivery.childRuntime.spec().projection() != null
+                && (delivery.childRuntime.spec().projection() != null || delivery.commitsGates)
                 && !scheduler.interval().isZero()
                 && !log.source().needsVerification()
                 && (!window.isUrgent() || (mayBatch && delivery.slice.mayStart()));
@@ -181,7 +181,9 @@ final class CursorCheckpointer<T> {
 
     /** Builds a checkpoint without a query. */
     Advance build(CheckpointContent content, Optional<LogRecord> toVerify) {
-        return content.toAdvance(cursorState, delivery.childRuntime.forwarded(content.acknowledged()), toVerify);
+        return delivery.commitsGates
+                ? content.toConfirmingAdvance(cursorState, toVerify)
+                : content.toAdvance(cursorState, delivery.childRuntime.forwarded(content.acknowledged()), toVerify);
     }
 
     /** Records a checkpoint that a delivery has committed in its own transaction. */
@@ -199,7 +201,7 @@ final class CursorCheckpointer<T> {
     }
 
     private void saved(CheckpointContent content, Advance checkpoint) {
-        cursorState.written(checkpoint);
+        cursorState.written(checkpoint, content.gates());
         window.saved(content);
         if (!content.parking().blocked().isEmpty()) {
             List<Runnable> actions = List.copyOf(afterParking);

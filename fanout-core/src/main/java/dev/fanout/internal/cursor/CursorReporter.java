@@ -99,6 +99,19 @@ public final class CursorReporter implements HangListener {
         listener.failed(child, partition, failures, cause, pause);
     }
 
+    /** Reports that a shared transaction was rolled back, and for how long events get a transaction each. */
+    void conflicted(Duration pause) {
+        warnThrottled(
+                "rolled back a shared transaction",
+                "child={} partition={} rolled back a transaction of several events to end a lock conflict, and repeats"
+                        + " their calls. Events share no transaction for {}. If this recurs, declare transactionPerEvent(),"
+                        + " or REQUIRES_NEW on a @FanoutHandler",
+                child,
+                partition,
+                pause);
+        listener.conflicted(child, partition);
+    }
+
     /** Records a failure of the worker itself, as opposed to the child. The worker's runner logs it and retries. */
     void stepFailed(RuntimeException cause) {
         store(FailurePolicy.describe(Outcome.failed(cause)));

@@ -34,7 +34,8 @@ import java.time.Duration;
  *   <li>runs a call, or starts threads that run calls beside the following steps ({@link CallRunner});
  *   <li>deals with the calls that have failed ({@link CursorFailures});
  *   <li>checkpoints the gates and the cursor, fenced by the lease ({@link CursorCheckpointer}). A transactional projection
- *       commits its checkpoint during the call, together with its own writes.
+ *       commits its checkpoint during the call, together with its own writes. With a transaction per event, it commits
+ *       only its gate.
  * </ol>
  *
  * <p>Delivery precedes the checkpoint, so a crash between them repeats events and never loses any. After a failure the
@@ -159,17 +160,9 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
 
     @Override
     public NextStep step() throws Exception {
-        if (!delivery.checkpointLock.tryLock()) {
-            return NextStep.idleFor(context.settings().reconcileInterval());
+        if (fenced) {
+            return NextStep.ON_SIGNAL;
         }
-        try {
-            return fenced ? NextStep.ON_SIGNAL : stepWithLock();
-        } finally {
-            delivery.checkpointLock.unlock();
-        }
-    }
-
-    private NextStep stepWithLock() throws Exception {
         long erasures = context.erasures().get();
         if (erasures != seenErasures) {
             reader.unload();
@@ -303,9 +296,6 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
     /** Checkpoints the calls that have ended, so that the next owner repeats nothing. */
     @Override
     public void finish() {
-        if (!delivery.checkpointLock.tryLock()) {
-            return;
-        }
         try {
             throttle.close();
             failures.handleCalls();
@@ -313,8 +303,6 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         } catch (FanoutException failure) {
             // The events are delivered again, as after any checkpoint that fails.
             LOG.debug("resource={} could not write its last checkpoint", lease.resource(), failure);
-        } finally {
-            delivery.checkpointLock.unlock();
         }
     }
 }

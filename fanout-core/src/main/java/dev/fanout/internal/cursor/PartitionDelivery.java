@@ -30,6 +30,7 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.GateCommits;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
@@ -64,7 +65,9 @@ final class PartitionDelivery<T> {
     final CallSizer callSizer;
     final Dispatcher dispatcher;
     final int threads;
-    final CheckpointLock checkpointLock;
+
+    /** Whether each transaction stores only its gate, and the cursor follows. See {@link GateCommits}. */
+    final boolean commitsGates;
 
     PartitionDelivery(
             Lease lease,
@@ -111,15 +114,23 @@ final class PartitionDelivery<T> {
         this.backoff = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
         this.retryTracker = new RetryTracker(child.childHealth(), settings, backoff, policy);
         this.retryScheduler = context.retryScheduler();
-        this.threads = spec.concurrency();
-        this.checkpointLock = new CheckpointLock(platform, threads > 1 && spec.transactional() != null);
+        boolean isIndependent =
+                spec.transactional() != null && (spec.isTransactionPerEvent() || spec.concurrency() > 1);
+        this.commitsGates = isIndependent
+                && whole != null
+                && whole.extension(GateCommits.class).isPresent();
+        // In any other store, each transaction's checkpoint must follow the previous one.
+        this.threads = isIndependent && !commitsGates ? 1 : spec.concurrency();
         this.window = new Window(memoryBudget, threads, child.latestOnly());
         boolean isProjection = spec.projection() != null || spec.transactional() != null;
         long now = platform.nanoTime();
         this.callSizer = new CallSizer(
                 memoryBudget, isProjection && !child.periodicWork().limitsItsCalls(), now);
         Dispatcher.Target target = new Dispatcher.Target(
-                threads, isProjection && child.deliveryContext() != null, spec.transactional() != null);
+                threads,
+                isProjection && child.deliveryContext() != null,
+                spec.transactional() != null,
+                spec.isTransactionPerEvent());
         this.dispatcher = new Dispatcher(
                 window, target, callSizer, new CallBudget(threads, settings, now), retryTracker, platform);
     }

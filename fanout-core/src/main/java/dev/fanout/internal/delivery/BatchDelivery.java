@@ -35,13 +35,10 @@ public interface BatchDelivery {
         /** Loads what {@link #checkpoint} needs. That runs while the delivery holds a connection, and the pool may have no other. */
         void prepareCheckpoint();
 
-        /** Waits for the checkpoints of concurrent transactions. Returns false if this one must be rolled back instead. */
-        boolean tryLockCheckpoint();
-
-        /** Records that the events could not share a transaction, because one of them had to wait for a lock. */
+        /** Records that the events could not share a transaction, because of a lock conflict. */
         void conflicted();
 
-        /** Builds a checkpoint of everything settled so far, and of the leading events that the outcomes acknowledge. */
+        /** Builds what the transaction must store for the leading events that the outcomes acknowledge. */
         Advance checkpoint(List<Outcome> outcomes);
 
         /** Records that the checkpoint that was built last is committed. */

@@ -16,6 +16,7 @@ import dev.fanout.spi.FencedException;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.internal.GateCommits;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +38,7 @@ public final class CursorState<T> {
     private final GateCache gates;
 
     private int invalidations;
-    private @Nullable Cursor at;
+    private volatile @Nullable Cursor at;
     private volatile long position;
 
     public CursorState(Lease lease, Attachment attachment, int partition, Cursors<T> cursors, int batchSize) {
@@ -96,6 +97,12 @@ public final class CursorState<T> {
                 lease, attachment, partition, from, from.next(to, counts), newer, replaced, parking, forwarded, last);
     }
 
+    /** Builds a {@linkplain GateCommits gate commit}. Any thread may call this while the cursor is loaded. */
+    public Advance gateCommit(Map<Long, Long> newer, Map<Long, Long> replaced, Optional<LogRecord> last) {
+        Cursor from = cursor();
+        return new Advance(lease, attachment, partition, from, from, newer, replaced, Parking.NONE, List.of(), last);
+    }
+
     /** Returns a counter that {@link #invalidate} increments, so that dependent caches can invalidate themselves. */
     public int invalidations() {
         return invalidations;
@@ -122,7 +129,7 @@ public final class CursorState<T> {
             cursors.advance(checkpoint);
         } catch (FencedException stale) {
             try {
-                if (!checkpoint.gates().isEmpty()) {
+                if (!GateCommits.withoutConfirmed(checkpoint).gates().isEmpty()) {
                     cursors.delivered(attachment, checkpoint.gates());
                 }
             } catch (FanoutException failure) {
@@ -135,9 +142,14 @@ public final class CursorState<T> {
 
     /** Updates the cached state with a committed checkpoint. */
     public void written(Advance checkpoint) {
+        written(checkpoint, checkpoint.gates());
+    }
+
+    /** Updates the cached state with a committed checkpoint, and with the versions that were applied since the last one. */
+    public void written(Advance checkpoint, Map<Long, Long> applied) {
         at = checkpoint.to();
         position = checkpoint.to().position();
-        gates.applied(checkpoint.gates());
+        gates.applied(applied);
         gates.evict(
                 checkpoint.parking().blocked().stream().map(Blocked::entityNo).toList());
         gates.evict(checkpoint.parking().parked().stream().map(Aside::entityNo).toList());
@@ -154,7 +166,8 @@ public final class CursorState<T> {
         Cursor cached = at;
         Cursor stored = cursors.cursor(attachment, partition);
         gates.clear();
-        at = stored;
+        // A running call MUST keep the old checkpoint, so that the store refuses its commit.
+        at = cached == null ? stored : cached;
         position = stored.position();
         return cached == null || cached.equals(stored);
     }

@@ -14,7 +14,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers events atomically, in the transaction that writes the checkpoint.
+ * Delivers events atomically, in the transaction that writes the checkpoint or their gate.
  *
  * <p>If the {@link TimeSlice} ends between two events, or a {@link SharedTransaction} takes no further event, the
  * transaction commits those that were applied. A lock conflict is no failure: the events are delivered again, singly.
@@ -97,7 +97,7 @@ public record TransactionalDelivery<T>(
             if (tx instanceof SharedTransaction shared && shared.hasConflict()) {
                 result = DeliveryResult.NOT_CALLED;
                 batch.conflicted();
-            } else if (result.failure() == null && batch.tryLockCheckpoint()) {
+            } else if (result.failure() == null) {
                 checkpoint = batch.checkpoint(result.outcomes());
             }
             return checkpoint;

@@ -35,6 +35,10 @@ public final class CheckpointContent {
 
     private final List<LogRecord> acknowledged = new ArrayList<>();
     private final Map<Long, Long> replacedGates = new HashMap<>();
+
+    /** The stored gates that have kept a record from being delivered. */
+    private final Map<Long, Long> usedGates = new HashMap<>();
+
     private final Parking parking;
     long position;
     private Counts counts = Counts.NONE;
@@ -58,6 +62,11 @@ public final class CheckpointContent {
                 acknowledged.add(record);
             } else if (slot.disposition == Disposition.PARKED) {
                 parked.add(Aside.of(record));
+            } else if (slot.disposition == Disposition.GATED) {
+                EntityQueue queue = queues.get(record.entityNo());
+                if (queue != null && queue.storedVersion > 0) {
+                    usedGates.put(record.entityNo(), queue.storedVersion);
+                }
             }
             if (!slot.isRedelivery()) {
                 added.add(record.position(), record.position() + 1, slot.disposition.asCounts());
@@ -104,6 +113,17 @@ public final class CheckpointContent {
     /** Returns the checkpoint for the store, which must find {@code last} in the log. Runs no query. */
     public Advance toAdvance(CursorState<?> state, List<Forward> forwarded, Optional<LogRecord> last) {
         return state.checkpoint(position, counts, gates, replacedGates, parking, forwarded, last);
+    }
+
+    /** Like {@link #toAdvance}, if the calls have stored their gates. The checkpoint confirms all gates that it relies on. */
+    public Advance toConfirmingAdvance(CursorState<?> state, Optional<LogRecord> last) {
+        Map<Long, Long> confirmed = new HashMap<>(usedGates);
+        gates.forEach((entity, version) -> confirmed.merge(entity, version, Math::max));
+        return state.checkpoint(position, counts, confirmed, confirmed, parking, List.of(), last);
+    }
+
+    public Map<Long, Long> gates() {
+        return gates;
     }
 
     public Parking parking() {

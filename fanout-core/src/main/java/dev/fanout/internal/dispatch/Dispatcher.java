@@ -10,10 +10,12 @@ import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.failure.RetryTracker;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.internal.Acknowledgements;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
@@ -46,8 +48,9 @@ public final class Dispatcher {
      *
      * @param oneTenant whether a call must have a single tenant
      * @param rollsBack whether a failure undoes the call's earlier events
+     * @param oneEvent whether a call must have a single event
      */
-    public record Target(int threads, boolean oneTenant, boolean rollsBack) {}
+    public record Target(int threads, boolean oneTenant, boolean rollsBack, boolean oneEvent) {}
 
     private final Window window;
     private final Target target;
@@ -99,7 +102,8 @@ public final class Dispatcher {
                 return null;
             }
             Call call = new Call(turn, now, retryTracker.health().failureSequence());
-            int limit = perEvent && target.threads() > 1 ? 1 : Math.min(permits, sizer.events(perEvent, isShared));
+            boolean single = target.oneEvent() || (perEvent && target.threads() > 1);
+            int limit = single ? 1 : Math.min(permits, sizer.events(perEvent, isShared));
             if (turn == Turn.RETRY) {
                 takeRetries(call, limit, perEvent || target.threads() > 1 ? 1 : budget.retriesPerCall());
             } else {
@@ -213,10 +217,19 @@ public final class Dispatcher {
         }
     }
 
-    /** Records that the events of a call could not share a transaction. */
-    public void conflicted(Call call) {
+    /** Settles a call whose transaction has stored these gates. */
+    public void settle(Call call, List<Outcome> outcomes, Map<Long, Long> gates) {
         synchronized (window) {
-            sizer.conflicted(call.begun, platform.nanoTime());
+            call.entities.forEach(
+                    entity -> entity.storedVersion = gates.getOrDefault(entity.entityNo, entity.storedVersion));
+            settle(call, outcomes);
+        }
+    }
+
+    /** Records that the events of a call could not share a transaction. Returns for how long none will. */
+    public Duration conflicted(Call call) {
+        synchronized (window) {
+            return sizer.conflicted(platform.nanoTime());
         }
     }
 

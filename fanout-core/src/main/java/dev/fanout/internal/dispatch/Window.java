@@ -306,6 +306,14 @@ public final class Window {
         return CheckpointContent.pageEnds(slots);
     }
 
+    /**
+     * Returns the gate that a call of this slot replaces. MUST stay below the slot's version: a later read may have seen an
+     * attempt that committed although it reported a failure.
+     */
+    public synchronized long gateBefore(Slot slot) {
+        return Math.min(entityOf(slot).storedVersion, slot.record.event().version() - 1);
+    }
+
     /** Records that a checkpoint is committed. Its slots must all be settled. */
     public synchronized void saved(CheckpointContent content) {
         ahead.addAll(content.added);
@@ -317,7 +325,7 @@ public final class Window {
         });
         for (Slot slot : content.slots) {
             EntityQueue entity = entityOf(slot);
-            entity.storedVersion = content.gates.getOrDefault(entity.entityNo, entity.storedVersion);
+            entity.storedVersion = Math.max(entity.storedVersion, content.gates.getOrDefault(entity.entityNo, 0L));
             entity.unsaved--;
             unsavedBytes -= slot.record.size();
             if (!slot.isRedelivery()) {

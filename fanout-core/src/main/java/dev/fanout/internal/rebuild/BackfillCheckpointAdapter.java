@@ -5,6 +5,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.spi.Cursors;
 import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.internal.GateCommits;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +25,7 @@ final class BackfillCheckpointAdapter<T> implements Cursors<T> {
     private final ResumableHistoryLogAdapter reader;
     private final CompactionCheck compactionCheck;
 
-    private @Nullable Cursor stored;
+    private volatile @Nullable Cursor stored;
     private Cursor at = Cursor.START;
     private long applied;
 
@@ -124,7 +125,7 @@ final class BackfillCheckpointAdapter<T> implements Cursors<T> {
                 step.attachment(),
                 step.partition(),
                 from,
-                from.next(from.position(), Counts.NONE),
+                GateCommits.isGateCommit(step) ? from : from.next(from.position(), Counts.NONE),
                 step.gates(),
                 step.passed(),
                 ofHistory(step.parking()),
@@ -133,6 +134,9 @@ final class BackfillCheckpointAdapter<T> implements Cursors<T> {
     }
 
     private void committed(Advance step, Advance written) {
+        if (GateCommits.isGateCommit(step)) {
+            return;
+        }
         stored = written.to();
         at = step.to();
         applied += step.to().counts().minus(step.from().counts()).applied();

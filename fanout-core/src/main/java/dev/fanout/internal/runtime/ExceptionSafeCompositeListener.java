@@ -140,6 +140,11 @@ public record ExceptionSafeCompositeListener(List<FanoutListener> delegates) imp
     }
 
     @Override
+    public void conflicted(String child, int partition) {
+        notifyEach(l -> l.conflicted(child, partition));
+    }
+
+    @Override
     public void rebuilding(Rebuild rebuild) {
         notifyEach(l -> l.rebuilding(rebuild));
     }

@@ -34,6 +34,10 @@ public final class ChildValidator {
                                         : "is not a queue, so it has no instances; declare rate(..) instead of instanceRate(..)"));
             }
         }
+        if (child.isTransactionPerEvent() && child.kind() != Kind.TRANSACTIONAL) {
+            throw new StartRefusedException("child '" + child.name() + "' declares transactionPerEvent(), but has no"
+                    + " transaction; declare it with transactional(..), or remove that option");
+        }
         if (child.kind() == Kind.STREAM) {
             checkTarget(child, streams);
         }

@@ -55,6 +55,7 @@ public abstract sealed class LazyGenerationProjection<P> implements BatchMethod.
             default -> same.projection(new External(store, generation));
         };
         same = same.concurrency(child.concurrency());
+        same = child.isTransactionPerEvent() ? same.transactionPerEvent() : same;
         return child.isLatestOnly() ? same.latestOnly() : same;
     }
 

@@ -11,6 +11,7 @@ import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.GateCommits;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -93,9 +94,14 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
             throw new FencedException(advance.lease());
         }
         requireDelivered(advance);
+        if (GateCommits.isGateCommit(advance)) {
+            writeGate(advance);
+            return;
+        }
+        GateCommits.confirmed(advance).forEach((entity, version) -> require(hasReached(advance, entity, version)));
         database.cursors.check(advance.attachment().no(), advance.partition(), advance.from());
         List<OutboxTable.OutboxRow> forwarded = forwarded(advance);
-        database.cursors.advance(advance);
+        database.cursors.advance(GateCommits.withoutConfirmed(advance));
         database.progress.advanced(advance, database.clock.instant());
         if (advance.to().counts().lost() > advance.from().counts().lost()) {
             database.layout.markLoss(advance.attachment());
@@ -103,6 +109,30 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
         database.parked.advance(advance, database.clock.instant(), database.entities, database.log);
         database.queues.advance(advance, database.clock.instant(), database.entities, database.log);
         publish(forwarded);
+    }
+
+    private void writeGate(Advance advance) {
+        Layout.Attachment attachment = advance.attachment();
+        require(database.cursors.cursor(attachment, advance.partition()).step()
+                >= advance.from().step());
+        for (long entity : advance.gates().keySet()) {
+            long passed = advance.passed().getOrDefault(entity, 0L);
+            long stored = gate(attachment, entity).version();
+            require(stored <= passed && hasReached(advance, entity, passed));
+            database.cursors.removeGate(attachment, entity, stored);
+        }
+        database.cursors.recordApplied(attachment, advance.gates());
+    }
+
+    private boolean hasReached(Advance advance, long entity, long version) {
+        return gate(advance.attachment(), entity).version() >= version
+                || database.entities.event(entity, version).isEmpty();
+    }
+
+    private static void require(boolean isAsAssumed) {
+        if (!isAsAssumed) {
+            throw new ForgottenException("a gate or the cursor is not as the delivery assumed; nothing was written");
+        }
     }
 
     /** Allocates outbox ids for forwarded events in position order, in a transaction that commits immediately. */

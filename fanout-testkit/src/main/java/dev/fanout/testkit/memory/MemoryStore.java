@@ -32,6 +32,7 @@ import dev.fanout.spi.internal.DeclaredDelays;
 import dev.fanout.spi.internal.ErasureEvidence;
 import dev.fanout.spi.internal.Extensions;
 import dev.fanout.spi.internal.FilterHistories;
+import dev.fanout.spi.internal.GateCommits;
 import dev.fanout.spi.internal.HistoryPolicies;
 import dev.fanout.spi.internal.InstanceProbes;
 import dev.fanout.spi.internal.ItemRetries;
@@ -113,6 +114,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         extensions.register(PendingChanges.class, documentChanges);
         extensions.register(ErasureEvidence.class, erasures);
         extensions.register(FilterHistories.class, attachments);
+        extensions.register(GateCommits.class, GateCommits.SUPPORTED);
         extensions.register(HistoryPolicies.class, history);
         extensions.register(InstanceProbes.class, claims);
         extensions.register(SelectiveClaims.class, claims);

@@ -22,6 +22,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The model of a child's attachment: its start position, its cursors and the outcome of each event. */
@@ -85,7 +86,7 @@ final class AttachmentModel {
     }
 
     /** An event whose effect (forwarding or a database write) was committed with a checkpoint. */
-    record CommittedEffect(int partition, long step, Entry entry, OptionalInt forwardedTo) {}
+    record CommittedEffect(int partition, long step, boolean followsStep, Entry entry, OptionalInt forwardedTo) {}
 
     /** A successful projection call, with the attachment's disturbance count at that time. */
     record Acknowledgement(Lease lease, long disturbances) {}
@@ -217,9 +218,11 @@ final class AttachmentModel {
     }
 
     /** Undoes the effects of a partition's checkpoints after {@code step}, latest first. */
-    List<CommittedEffect> undo(int partition, long step) {
+    List<CommittedEffect> undo(int partition, long step, Predicate<Entry> hasGate) {
         List<CommittedEffect> undone = new ArrayList<>(effects.stream()
-                .filter(committed -> committed.partition() == partition && committed.step() > step)
+                .filter(committed -> committed.partition() == partition)
+                .filter(committed -> committed.step() > step
+                        || (committed.step() == step && committed.followsStep() && !hasGate.test(committed.entry())))
                 .toList());
         effects.removeAll(undone);
         Collections.reverse(undone);

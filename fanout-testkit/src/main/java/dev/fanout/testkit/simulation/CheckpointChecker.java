@@ -44,6 +44,14 @@ final class CheckpointChecker {
         checkCounts(attached, checkpoint, label, missing);
     }
 
+    /** Checks and records a transaction that has stored only a gate. */
+    void gateCommitted(AttachmentModel attached, Advance commit) {
+        if (attached.isEnded()) {
+            violations.violated(Invariant.EPOCH, attached + " raised a gate after the attachment ended");
+        }
+        checkGates(attached, commit, attached + "/" + commit.partition());
+    }
+
     private void checkGates(AttachmentModel attached, Advance checkpoint, String label) {
         checkpoint.gates().forEach((entity, version) -> {
             EntityModel entityModel = attached.entityModel(entity);

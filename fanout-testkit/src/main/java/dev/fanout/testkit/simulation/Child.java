@@ -22,6 +22,9 @@ record Child(
     static final String COPIES = "copies";
     static final String COPIER = "copier";
 
+    /** The child that declares a transaction per event. */
+    static final String PER_EVENT = "singletable";
+
     /** The event type that filtering children accept. */
     static final String EVEN = "changed.even";
 
@@ -42,7 +45,9 @@ record Child(
             of("later", ASSETS, Kind.PLAIN).withDelay(Duration.ofSeconds(3)),
             of("latertable", ASSETS, Kind.TRANSACTIONAL).withDelay(Duration.ofMillis(1500)),
             of("sales", ORDERS, Kind.PLAIN).withFromBeginning(),
-            of("ledger", ORDERS, Kind.TRANSACTIONAL));
+            of("ledger", ORDERS, Kind.TRANSACTIONAL),
+            of("widetable", ASSETS, Kind.TRANSACTIONAL).withConcurrency(3),
+            of(PER_EVENT, ASSETS, Kind.TRANSACTIONAL));
 
     /** Added by {@link Use#QUEUES} instead of being selected at random. */
     static final Child QUEUE = of("lines", ASSETS, Kind.QUEUE).withFromBeginning();

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -60,20 +61,23 @@ final class CrashRecovery {
 
     /** Undoes lost checkpoints, with their forwarded events and transactional effects. */
     void rollBackAttachment(AttachmentModel attached) {
+        Map<Long, Gate> gates =
+                store.cursors().gates(attached.attachment, attached.entities().keySet());
+        Predicate<Entry> hasGate =
+                entry -> gates.getOrDefault(entry.entityNo(), Gate.OPEN).version() >= entry.version();
         for (Map.Entry<Integer, PartitionModel> partition :
                 attached.partitions().entrySet()) {
             Cursor cursor = store.cursors().cursor(attached.attachment, partition.getKey());
             partition.getValue().cursor = cursor;
             partition.getValue().mayBeStale = true;
-            for (CommittedEffect undone : attached.undo(partition.getKey(), cursor.step())) {
+            for (CommittedEffect undone : attached.undo(partition.getKey(), cursor.step(), hasGate)) {
                 attached.entityModel(undone.entry().entityNo())
                         .acknowledged
                         .remove(undone.entry().version());
                 undone.forwardedTo().ifPresent(stream -> pending.uncommitted(stream, undone.entry()));
             }
         }
-        Map<Long, Gate> gates =
-                store.cursors().gates(attached.attachment, attached.entities().keySet());
+
         attached.entities().forEach((entity, entityModel) -> {
             entityModel.gate = gates.getOrDefault(entity, Gate.OPEN).version();
             restoreParked(attached, entity, entityModel);

@@ -16,6 +16,7 @@ import dev.fanout.spi.Log;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.GateCommits;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.simulation.AttachmentModel.CommittedEffect;
@@ -279,8 +280,9 @@ final class Model {
         }
         deliveries.checkOrder(applier, applier.partition(checkpoint.partition()), entry);
         acknowledged(applier, checkpoint.lease(), entry);
-        applier.addEffect(
-                new CommittedEffect(checkpoint.partition(), checkpoint.to().step(), entry, forwardedTo));
+        boolean gateOnly = GateCommits.isGateCommit(checkpoint);
+        long step = (gateOnly ? applier.partition(checkpoint.partition()).cursor : checkpoint.to()).step();
+        applier.addEffect(new CommittedEffect(checkpoint.partition(), step, gateOnly, entry, forwardedTo));
     }
 
     /** Checks and records a committed checkpoint. */
@@ -291,11 +293,15 @@ final class Model {
             violations.violated(Invariant.EPOCH, checkpoint.lease() + " moved the cursor of an unknown attachment");
             return;
         }
+        if (GateCommits.isGateCommit(checkpoint)) {
+            checkpoints.gateCommitted(owner, checkpoint);
+            return;
+        }
         forwarded(owner, checkpoint);
         if (owner.child.isQueue()) {
             enqueued(owner, checkpoint);
         }
-        checkpoints.advanced(owner, checkpoint);
+        checkpoints.advanced(owner, GateCommits.withoutConfirmed(checkpoint));
         trace.add(checkpoint.to().position());
         if (!store.cursors()
                 .cursor(checkpoint.attachment(), checkpoint.partition())

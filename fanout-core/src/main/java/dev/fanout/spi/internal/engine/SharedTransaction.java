@@ -10,6 +10,6 @@ public interface SharedTransaction {
     /** Returns whether another event may join the transaction, after the first. */
     boolean mayAddEvent();
 
-    /** Returns whether a later event could not get a lock. The transaction MUST then be rolled back. */
+    /** Returns whether the server has shown a lock conflict. The transaction MUST then be rolled back. */
     boolean hasConflict();
 }

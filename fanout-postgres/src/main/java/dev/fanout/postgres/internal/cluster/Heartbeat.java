@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cluster;
 
-import dev.fanout.postgres.internal.jdbc.DedicatedConnection;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Types;
-import java.time.Duration;
 
 /**
  * Increments a node's heartbeat counter and publishes its relays' last poll times. Uses a dedicated connection, so that
@@ -16,15 +14,10 @@ import java.time.Duration;
  */
 final class Heartbeat implements AutoCloseable {
 
-    /** The network timeout. Two timeouts still fit into the shortest practical lease. */
-    private static final Duration NETWORK_TIMEOUT = Duration.ofSeconds(3);
-
     private final StoreContext storeContext;
-    private final DedicatedConnection dedicated;
 
     Heartbeat(StoreContext storeContext) {
         this.storeContext = storeContext;
-        this.dedicated = new DedicatedConnection(storeContext.direct(), "heartbeat", NETWORK_TIMEOUT);
     }
 
     boolean beat(long node) {
@@ -36,12 +29,7 @@ final class Heartbeat implements AutoCloseable {
 
     /** Runs a statement on the heartbeat's connection. It may be run twice. */
     <R> R run(String what, PooledConnectionRunner.Step<R, RuntimeException> step) {
-        return storeContext.direct().available()
-                ? dedicated.run(what, connection -> {
-                    storeContext.copyGuard().recheck(connection);
-                    return step.on(connection);
-                })
-                : storeContext.connectionRunner().autocommit(what, step);
+        return storeContext.outsidePool(what, step);
     }
 
     private boolean beat(Connection connection, long node) throws SQLException {
@@ -62,6 +50,6 @@ final class Heartbeat implements AutoCloseable {
     /** Closes the connection without waiting. A heartbeat in progress fails. */
     @Override
     public void close() {
-        dedicated.close();
+        storeContext.closeOutsidePool();
     }
 }

@@ -1,104 +1,177 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cursor;
 
-import dev.fanout.postgres.internal.jdbc.Statements;
+import dev.fanout.postgres.internal.jdbc.BackendCancel;
+import dev.fanout.postgres.internal.jdbc.NamedStatement;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.internal.engine.SharedTransaction;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a transaction of several events out of deadlocks. From its second event on, it waits only briefly for a lock, so
- * it leaves any cycle by itself. PostgreSQL aborts the transaction that finds a cycle after it has waited for {@code
- * deadlock_timeout}, so events join only during a fraction of that time. For use by one thread.
+ * Keeps a transaction of several events out of deadlocks. While such a transaction outlasts the time in which events may
+ * join, another thread asks the server for lock waits, and rolls the transaction back if it is in a conflict. A handler
+ * therefore cannot hide a conflict, and a slow statement is none.
+ *
+ * <p>A conflict is a cycle of two sessions, or a lock wait of or for the transaction that does not end soon. The server
+ * sees no cycle if the waiting session is the handler's second connection. It also aborts whichever session finds a cycle
+ * after {@code deadlock_timeout}, which may be a request, so every wait MUST end before that.
  */
-final class DeadlockGuard implements SharedTransaction {
+final class DeadlockGuard implements SharedTransaction, AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(DeadlockGuard.class);
 
     /** Long enough to make the cost of a commit negligible. */
-    private static final long MAX_NANOS = Duration.ofMillis(100).toNanos();
+    private static final long MAX_SHARING_MILLIS = 100;
 
-    private static final String LOCK_NOT_AVAILABLE = "55P03";
+    private static final long MAX_WAIT_MILLIS = 400;
+    private static final Duration CANCEL_INTERVAL = Duration.ofMillis(20);
+    private static final String DEADLOCK_DETECTED = "40P01";
 
-    private final Connection connection;
-    private final Statements statements;
+    private final StoreContext storeContext;
     private final Platform platform;
-    private final long begun;
-    private long nanos = MAX_NANOS;
-    private long lockTimeout;
-    private long eventBegun;
+    private final Connection connection;
+    private final BackendCancel cancel;
+    private int pid;
+    private long maxWaitMillis;
+    private long sharedUntil;
+    private Platform.@Nullable Timer timer;
+    private CompletableFuture<Void> rollback = CompletableFuture.completedFuture(null);
     private boolean shared;
-    private boolean conflict;
-    private boolean unwrapped;
+    private boolean closed;
+    private volatile boolean conflict;
 
-    DeadlockGuard(Connection connection, Statements statements, Platform platform) {
-        this.connection = connection;
-        this.statements = statements;
+    DeadlockGuard(StoreContext storeContext, Platform platform, Connection connection, BackendCancel cancel) {
+        this.storeContext = storeContext;
         this.platform = platform;
-        this.begun = platform.nanoTime();
+        this.connection = connection;
+        this.cancel = cancel;
+        this.sharedUntil = platform.nanoTime();
+    }
+
+    /** Lets events join the transaction, which has just begun in that backend. */
+    void begin(int backend, long deadlockTimeoutMillis) {
+        pid = backend;
+        maxWaitMillis = Math.min(MAX_WAIT_MILLIS, deadlockTimeoutMillis * 2 / 5);
+        sharedUntil = platform.nanoTime()
+                + Duration.ofMillis(Math.min(MAX_SHARING_MILLIS, deadlockTimeoutMillis / 4))
+                        .toNanos();
     }
 
     @Override
     public boolean mayAddEvent() {
-        conflict = hasConflict();
-        if (!shared && hasTime()) {
-            try (PreparedStatement share = connection.prepareStatement(statements.get("cursor/share-delivery"));
-                    ResultSet row = share.executeQuery()) {
-                row.next();
-                nanos = Math.min(nanos, Duration.ofMillis(row.getLong(1)).toNanos() / 4);
-                lockTimeout = Duration.ofMillis(row.getLong(2)).toNanos();
-                shared = true;
-            } catch (SQLException aborted) {
-                return false; // The checkpoint fails for the same reason, and reports it.
-            }
+        long left = sharedUntil - platform.nanoTime();
+        if (left > 0 && !shared) {
+            shared = true;
+            schedule(left);
         }
-        eventBegun = now();
-        return !conflict && hasTime();
+        return left > 0 && !conflict;
     }
 
-    long now() {
-        return platform.nanoTime();
+    private synchronized void schedule(long afterNanos) {
+        if (!closed) {
+            Duration delay = Duration.ofMillis(Math.max(5, maxWaitMillis / 4)).plusNanos(afterNanos);
+            timer = platform.schedule(delay, () -> platform.execute(this::check));
+        }
     }
 
-    /** Records the end of a statement. If it took as long as a lock timeout, a function or trigger may have caught that error. */
-    void ended(long started) {
-        conflict |= shared && now() - started >= lockTimeout;
+    private void check() {
+        try {
+            boolean found = storeContext.outsidePool("reading lock waits", observer -> {
+                try (NamedStatement query = storeContext.prepare(observer, "cursor/find-conflict")) {
+                    query.set("pid", pid).set("millis", maxWaitMillis);
+                    return query.results().any();
+                }
+            });
+            if (found) {
+                rollBack();
+            }
+            schedule(0);
+        } catch (RuntimeException failure) {
+            LOG.debug("the lock waits of a delivery cannot be read", failure);
+            schedule(Duration.ofSeconds(1).toNanos());
+        }
     }
 
-    /** Records that the projection has caught a failure, possibly a lock timeout on the driver's own connection. */
-    void rolledBackToSavepoint() {
-        ended(eventBegun);
+    /** The driver runs one statement at a time, so the rollback gets its turn only once the handler's is cancelled. */
+    private void rollBack() {
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        synchronized (this) {
+            if (closed) {
+                return;
+            }
+            conflict = true;
+            rollback = ended;
+        }
+        try {
+            CompletableFuture<Void> aborted = CompletableFuture.runAsync(this::abort, platform::execute);
+            while (!platform.await(aborted, CANCEL_INTERVAL.toNanos())
+                    && !Thread.currentThread().isInterrupted()) {
+                cancelStatement();
+            }
+        } finally {
+            ended.complete(null);
+        }
     }
 
-    /** Records that statements may bypass this guard. An event that takes as long as a lock timeout is then a conflict. */
-    void unwrapped() {
-        unwrapped = true;
+    private void abort() {
+        try (NamedStatement abort = storeContext.prepare(connection, "cursor/abort-delivery")) {
+            abort.execute();
+        } catch (SQLException expected) {
+            LOG.debug("a shared transaction was rolled back", expected);
+        }
     }
 
-    private boolean hasTime() {
-        return now() - begun < nanos;
+    private void cancelStatement() {
+        try {
+            if (!cancel.cancel()) {
+                storeContext.outsidePool("cancelling a statement", observer -> {
+                    try (NamedStatement call = storeContext.prepare(observer, "cursor/cancel-delivery")) {
+                        call.add(pid);
+                        return call.execute();
+                    }
+                });
+            }
+        } catch (RuntimeException failure) {
+            LOG.debug("the statement of a delivery cannot be cancelled", failure);
+        }
     }
 
-    /** Records the failure of a statement, because the projection may catch it and continue from a savepoint. */
-    void failed(SQLException failure) {
-        conflict |= shared && LOCK_NOT_AVAILABLE.equals(failure.getSQLState());
-    }
-
-    /** Returns whether the checkpoint or the commit has failed because it waited for a lock. */
-    boolean caused(RuntimeException failure) {
+    /** Records a failure, in case the server has found the deadlock first. The handler may catch that error. */
+    void failed(Throwable failure) {
         Throwable cause = failure;
         for (int depth = 0; cause != null && depth < 10; depth++, cause = cause.getCause()) {
-            if (cause instanceof SQLException sql) {
-                failed(sql);
+            if (shared && cause instanceof SQLException sql && DEADLOCK_DETECTED.equals(sql.getSQLState())) {
+                conflict = true;
             }
         }
-        return conflict;
     }
 
     @Override
     public boolean hasConflict() {
-        return conflict || (unwrapped && shared && now() - eventBegun >= lockTimeout);
+        return conflict;
+    }
+
+    /**
+     * Stops watching, and waits for a running rollback. MUST precede the last {@link #hasConflict} before a commit, because
+     * the driver reports the commit of a failed transaction as a success.
+     */
+    @Override
+    public void close() {
+        CompletableFuture<Void> running;
+        synchronized (this) {
+            closed = true;
+            running = rollback;
+            if (timer != null) {
+                timer.cancel();
+            }
+        }
+        running.join();
     }
 }

@@ -7,6 +7,7 @@ import dev.fanout.postgres.internal.cursor.MultiCheckpointCall.Verdict;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.Appends.Route;
 import dev.fanout.spi.Cursors.Advance;
@@ -15,11 +16,14 @@ import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Forward;
 import dev.fanout.spi.Cursors.Freed;
 import dev.fanout.spi.ForgottenException;
+import dev.fanout.spi.internal.GateCommits;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -35,6 +39,7 @@ final class FullCheckpointCall {
     private final StoreContext storeContext;
     private final Advance checkpoint;
     private final MultiCheckpointCall cursor;
+    private final Set<Map.Entry<Long, Long>> confirmed;
     private final List<Blocked> blocked;
     private final List<Aside> parked;
     private final List<Freed> freed;
@@ -45,7 +50,9 @@ final class FullCheckpointCall {
     FullCheckpointCall(StoreContext storeContext, Advance checkpoint) {
         this.storeContext = storeContext;
         this.checkpoint = checkpoint;
-        this.cursor = new MultiCheckpointCall(storeContext, List.of(checkpoint), MultiCheckpointCall.Wait.UNBOUND);
+        this.cursor = new MultiCheckpointCall(
+                storeContext, List.of(GateCommits.withoutConfirmed(checkpoint)), MultiCheckpointCall.Wait.UNBOUND);
+        this.confirmed = GateCommits.confirmed(checkpoint).entrySet();
         this.blocked = checkpoint.parking().blocked();
         this.parked = checkpoint.parking().parked();
         this.freed = checkpoint.parking().freed();
@@ -69,7 +76,10 @@ final class FullCheckpointCall {
         List<String> names = names(opening);
         try (NamedStatement call = storeContext.prepare(connection, names.toArray(String[]::new))) {
             bind(connection, call, openingParameters);
-            checkResults(call.results().skip(openingResults - 1), names);
+            MultiResults results = confirmed.isEmpty()
+                    ? call.results()
+                    : PipelinedTransactions.translateFailures(checkpoint.lease(), call::results);
+            checkResults(results.skip(openingResults - 1), names);
         }
     }
 
@@ -78,6 +88,7 @@ final class FullCheckpointCall {
         names.add(opening);
         addIf(recordsLoss(), "cursor/mark-rebuild", names);
         names.add("cursor/advance-one");
+        addIf(!confirmed.isEmpty(), "cursor/assert-gates", names);
         addIf(!blocked.isEmpty(), "cursor/park-entities", names);
         addIf(!parked.isEmpty(), "cursor/park-events", names);
         addIf(!forwarded.isEmpty(), "cursor/forward", names);
@@ -129,6 +140,12 @@ final class FullCheckpointCall {
             parameters.add(checkpoint.attachment().no());
         }
         cursor.bind(parameters);
+        if (!confirmed.isEmpty()) {
+            parameters
+                    .add(confirmed.stream().mapToLong(Map.Entry::getKey).toArray())
+                    .add(confirmed.stream().mapToLong(Map.Entry::getValue).toArray())
+                    .add(checkpoint.attachment().no());
+        }
         bindParked(parameters);
         if (!forwarded.isEmpty()) {
             List<Route> routes = forwarded.stream().map(Forward::route).toList();

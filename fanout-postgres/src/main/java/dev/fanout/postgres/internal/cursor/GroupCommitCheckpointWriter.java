@@ -9,6 +9,7 @@ import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.UnreadableException;
+import dev.fanout.spi.internal.GateCommits;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +49,15 @@ final class GroupCommitCheckpointWriter {
     }
 
     void write(Advance checkpoint) {
+        if (!GateCommits.confirmed(checkpoint).isEmpty()) {
+            // A failed confirmation aborts the transaction, so it shares none.
+            transactions.run("advancing " + checkpoint.attachment().child(), (connection, opening, results) -> {
+                new FullCheckpointCall(storeContext, checkpoint)
+                        .run(connection, opening, List.of(storeContext.idleTimeout()), results);
+                return checkpoint;
+            });
+            return;
+        }
         PendingCheckpoint entry = new PendingCheckpoint(checkpoint);
         boolean answered = gates(checkpoint) > MANY_GATES ? writeLarge(entry) : groupCommit.write(entry);
         if (!answered) {

@@ -46,6 +46,11 @@ final class InterceptorManagedTransaction {
         /** Runs the last statements before the commit. */
         void beforeCommit();
 
+        /** Commits. After a lost connection, the outcome is unknown. */
+        default void commit(Connection connection) throws SQLException {
+            connection.commit();
+        }
+
         /** Runs after the commit, before the framework's callbacks. */
         default void afterCommit() {}
     }
@@ -181,15 +186,15 @@ final class InterceptorManagedTransaction {
                 state = State.FAILED;
                 steps.beforeCommit();
                 state = State.COMMIT_SENT;
-                connection.commit();
+                steps.commit(connection);
                 state = State.COMMITTED;
             } catch (SQLException e) {
                 failure = e;
                 throw e;
             } catch (RuntimeException e) {
                 failure = e;
-                if (state == State.COMMIT_SENT) {
-                    throw e;
+                if (state == State.COMMIT_SENT && (connection.isClosed() || !(e instanceof FanoutException))) {
+                    throw new SQLException("the outcome of the commit is unknown", "08007", e);
                 }
                 // Signals a definite rollback, not an unknown outcome, so that the framework runs its rollback
                 // callbacks.
@@ -207,6 +212,8 @@ final class InterceptorManagedTransaction {
             if (!mayHaveCommitted) {
                 state = State.FAILED;
             }
+            // The guard must not abort a transaction that a callback begins after this one.
+            deadlockGuard.close();
             // The server rolls back if the connection is lost. An exception here would hide the original one.
             if (mayHaveCommitted || !connection.isClosed()) {
                 connection.rollback();

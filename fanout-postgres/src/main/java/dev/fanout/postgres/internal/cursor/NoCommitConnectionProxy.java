@@ -69,7 +69,6 @@ class NoCommitConnectionProxy implements InvocationHandler {
                 if (method.getParameterCount() == 0) {
                     rollback();
                 } else {
-                    deadlockGuard.rolledBackToSavepoint();
                     forward(connection, method, arguments);
                 }
             }
@@ -89,13 +88,8 @@ class NoCommitConnectionProxy implements InvocationHandler {
                 Statement statement = (Statement) forward(connection, method, arguments);
                 yield newProxy(statementHandler(proxy, statement), method.getReturnType());
             }
-            case "unwrap" -> {
-                if (((Class<?>) arguments[0]).isInstance(proxy)) {
-                    yield proxy;
-                }
-                deadlockGuard.unwrapped();
-                yield forward(connection, method, arguments);
-            }
+            case "unwrap" ->
+                ((Class<?>) arguments[0]).isInstance(proxy) ? proxy : forward(connection, method, arguments);
             case "isWrapperFor" ->
                 ((Class<?>) arguments[0]).isInstance(proxy) || connection.isWrapperFor((Class<?>) arguments[0]);
             case "mayAddEvent" -> deadlockGuard.mayAddEvent();
@@ -120,13 +114,8 @@ class NoCommitConnectionProxy implements InvocationHandler {
             if (name.equals("equals")) {
                 return proxy == arguments[0];
             }
-            long started = deadlockGuard.now();
             try {
-                Object result = forward(statement, method, arguments);
-                if (name.startsWith("execute")) {
-                    deadlockGuard.ended(started);
-                }
-                return result;
+                return forward(statement, method, arguments);
             } catch (SQLException failure) {
                 deadlockGuard.failed(failure);
                 throw failure;

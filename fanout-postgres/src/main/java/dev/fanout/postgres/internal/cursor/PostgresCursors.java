@@ -10,7 +10,6 @@ import dev.fanout.postgres.internal.jdbc.BackendCancel;
 import dev.fanout.postgres.internal.jdbc.CounterColumns;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.NetworkTimeout;
-import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.Statements;
@@ -22,8 +21,8 @@ import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.internal.GateCommits;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -52,7 +51,8 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>Invariants: within an attachment the cursor only advances, because each checkpoint compares it with its starting
- * point. Gates and cursor are written atomically. Each attachment has its own number, so no epoch reads the rows of
+ * point. A cursor is written with its gates or after them ({@link GateCommits}).
+ * Each attachment has its own number, so no epoch reads the rows of
  * another.
  *
  * <p>Checkpoints commit asynchronously. A crash loses the most recent ones together with their gates, so those events
@@ -182,6 +182,13 @@ public final class PostgresCursors implements Cursors<Connection> {
 
     @Override
     public void advance(Advance advance) {
+        if (GateCommits.isGateCommit(advance)) {
+            connectionRunner.transaction("raising a gate", connection -> {
+                new GateCommitCall(storeContext, advance).run(connection, "jdbc/begin-engine");
+                return advance;
+            });
+            return;
+        }
         if (GroupCommitCheckpointWriter.canBatch(advance)) {
             checkpointWriter.write(advance);
             return;
@@ -210,8 +217,11 @@ public final class PostgresCursors implements Cursors<Connection> {
             return false;
         } catch (RuntimeException failure) {
             DeadlockGuard guard = used.get();
-            if (guard != null && guard.caused(failure)) {
-                return false;
+            if (guard != null) {
+                guard.failed(failure);
+                if (guard.hasConflict()) {
+                    return false;
+                }
             }
             throw failure;
         } finally {
@@ -227,9 +237,13 @@ public final class PostgresCursors implements Cursors<Connection> {
             AtomicReference<@Nullable DeadlockGuard> used)
             throws Exception {
         limit.useForEngine();
-        try (PreparedStatement begin = connection.prepareStatement(statements.get("cursor/begin-delivery"))) {
-            Parameters.of(begin).add(storeContext.idleTimeout());
-            begin.execute();
+        DeadlockGuard guard = new DeadlockGuard(storeContext, platform, connection, cancel);
+        used.set(guard);
+        try (NamedStatement begin = statements.prepare(connection, "cursor/begin-delivery")) {
+            begin.add(storeContext.idleTimeout());
+            ResultSet session = begin.results().skip(1).rows();
+            session.next();
+            guard.begin(session.getInt(1), session.getLong(2));
         }
         Duration handlerTimeout = storeContext.settings().handlerTimeout();
         limit.useForApplication(handlerTimeout);
@@ -237,15 +251,15 @@ public final class PostgresCursors implements Cursors<Connection> {
         Duration longest = handlerTimeout
                 .plus(CALLS_START_WITHIN)
                 .plus(storeContext.settings().leaseLength());
-        try (TransactionKeepAlive keepAlive = TransactionKeepAlive.start(storeContext, platform, connection, longest)) {
-            DeadlockGuard guard = new DeadlockGuard(connection, statements, platform);
-            used.set(guard);
+        try (TransactionKeepAlive keepAlive = TransactionKeepAlive.start(storeContext, platform, connection, longest);
+                guard) {
+            InterceptorManagedTransaction.Steps steps = steps(connection, limit, cancel, keepAlive, guard, delivery);
             if (interceptor == null) {
-                Advance advance = runDelivery(new NoCommitConnectionProxy(connection, guard).proxy(), delivery);
-                writeCheckpoint(connection, limit, keepAlive, advance);
+                steps.work(new NoCommitConnectionProxy(connection, guard).proxy());
+                steps.beforeCommit();
+                steps.commit(connection);
             } else {
-                new InterceptorManagedTransaction(
-                                connection, guard, steps(connection, limit, cancel, keepAlive, delivery))
+                new InterceptorManagedTransaction(connection, guard, steps)
                         .run(interceptor, lost -> translateFailure(lost, true, keepAlive));
             }
         }
@@ -257,6 +271,7 @@ public final class PostgresCursors implements Cursors<Connection> {
             NetworkTimeout limit,
             BackendCancel cancel,
             TransactionKeepAlive keepAlive,
+            DeadlockGuard guard,
             Delivery<Connection> delivery) {
         return new InterceptorManagedTransaction.Steps() {
             private @Nullable Advance advance;
@@ -268,9 +283,23 @@ public final class PostgresCursors implements Cursors<Connection> {
 
             @Override
             public void beforeCommit() {
-                writeCheckpoint(connection, limit, keepAlive, Objects.requireNonNull(advance));
+                if (!GateCommits.isGateCommit(Objects.requireNonNull(advance))) {
+                    writeCheckpoint(connection, limit, keepAlive, advance);
+                }
+                guard.close();
+                if (guard.hasConflict()) {
+                    throw new FanoutException("the transaction was rolled back to end a lock conflict");
+                }
                 // Cancelling the commit would expose the data before a synchronous standby has it.
                 cancel.disarm();
+            }
+
+            @Override
+            public void commit(Connection tx) throws SQLException {
+                if (GateCommits.isGateCommit(Objects.requireNonNull(advance))) {
+                    writeCheckpoint(tx, limit, keepAlive, advance);
+                }
+                tx.commit(); // After a gate commit, the driver sends nothing.
             }
 
             @Override
@@ -287,8 +316,12 @@ public final class PostgresCursors implements Cursors<Connection> {
         try {
             wasClosed = keepAlive.hasFailed() || connection.isClosed();
             limit.useForEngine();
-            new FullCheckpointCall(storeContext, advance)
-                    .run(connection, "cursor/end-delivery", List.of(storeContext.idleTimeout()), 1);
+            if (GateCommits.isGateCommit(advance)) {
+                new GateCommitCall(storeContext, advance).run(connection, "cursor/end-delivery");
+            } else {
+                new FullCheckpointCall(storeContext, advance)
+                        .run(connection, "cursor/end-delivery", List.of(storeContext.idleTimeout()), 3);
+            }
         } catch (SQLException e) {
             throw translateFailure(e, wasClosed, keepAlive);
         }
@@ -323,7 +356,8 @@ public final class PostgresCursors implements Cursors<Connection> {
                     cancel.disarm();
                 }
             };
-            new InterceptorManagedTransaction(connection, new DeadlockGuard(connection, statements, platform), steps)
+            new InterceptorManagedTransaction(
+                            connection, new DeadlockGuard(storeContext, platform, connection, cancel), steps)
                     .run(interceptor, lost -> SqlFailures.of(what, lost));
             return true;
         });

@@ -23,7 +23,7 @@ public final class BackendCancel {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackendCancel.class);
 
-    private @Nullable QueryExecutor executor;
+    private volatile @Nullable QueryExecutor executor;
 
     /** Must be created while the connection is open, because a closed connection cannot be unwrapped. */
     BackendCancel(Connection connection) {
@@ -44,6 +44,15 @@ public final class BackendCancel {
     /** Prevents any later cancel request. */
     public void disarm() {
         executor = null;
+    }
+
+    /** Cancels the running statement, which MUST NOT be a commit. Returns false if this class cannot reach the driver. */
+    public boolean cancel() {
+        QueryExecutor target = executor;
+        if (target != null) {
+            send(target);
+        }
+        return target != null;
     }
 
     /** Sends a cancel request if the driver has closed the connection after a timeout or an I/O error. Does not block. */

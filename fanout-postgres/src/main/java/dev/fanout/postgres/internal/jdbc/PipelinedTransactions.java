@@ -71,7 +71,8 @@ public final class PipelinedTransactions {
         }
     }
 
-    private static <R> R translateFailures(Lease lease, SqlCall<R> pipeline) throws SQLException {
+    /** Runs statements, and turns their failed preconditions into the exceptions of the SPI. */
+    public static <R> R translateFailures(Lease lease, SqlCall<R> pipeline) throws SQLException {
         try {
             return pipeline.call();
         } catch (SQLException e) {
@@ -85,8 +86,9 @@ public final class PipelinedTransactions {
         }
     }
 
+    /** Sends statements. */
     @FunctionalInterface
-    private interface SqlCall<R> {
+    public interface SqlCall<R> {
         R call() throws SQLException;
     }
 

@@ -26,11 +26,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StoreContext {
 
+    /** The network timeout. Two timeouts still fit into the shortest practical lease. */
+    private static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(3);
+
     private final Extensions extensions = new Extensions();
     private final SchemaName schema;
     private final Statements statements;
     private final PooledConnectionRunner connectionRunner;
     private final DirectConnections direct;
+    private final DedicatedConnection heartbeat;
     private final CopyGuard copyGuard;
     private final DatabaseGuard databaseGuard;
     private final SelfDeadlockGuard selfDeadlockGuard;
@@ -61,6 +65,7 @@ public final class StoreContext {
         this.copyGuard = new CopyGuard(schema, statements);
         this.connectionRunner = new PooledConnectionRunner(pool, this::networkTimeout, copyGuard);
         this.direct = direct;
+        this.heartbeat = new DedicatedConnection(direct, "heartbeat", HEARTBEAT_TIMEOUT);
         this.databaseGuard = new DatabaseGuard(statements, connectionRunner);
         this.selfDeadlockGuard = new SelfDeadlockGuard(statements, databaseGuard);
         extensions.register(ThreadTransaction.LockCheck.class, selfDeadlockGuard);
@@ -81,6 +86,20 @@ public final class StoreContext {
 
     public PooledConnectionRunner connectionRunner() {
         return connectionRunner;
+    }
+
+    /** Runs a quick, idempotent step on the heartbeat's connection, so that it works while the pool is exhausted. */
+    public <R> R outsidePool(String what, PooledConnectionRunner.Step<R, RuntimeException> step) {
+        return direct.available()
+                ? heartbeat.run(what, connection -> {
+                    copyGuard.recheck(connection);
+                    return step.on(connection);
+                })
+                : connectionRunner.autocommit(what, step);
+    }
+
+    public void closeOutsidePool() {
+        heartbeat.close();
     }
 
     /** Returns the stamp of the rate limits as of the last survey. */

@@ -1,11 +1,15 @@
 -- Opens the transaction of a transactional delivery: as begin-engine.sql, but it leaves the planner settings to the application.
 -- Sets a marker that ends with the transaction, which end-delivery.sql checks.
--- Also records two values for end-delivery.sql: the session's synchronous_commit, and this backend's count of inserted events, which
+-- Also records for end-delivery.sql the session's role and synchronous_commit, and this backend's count of inserted events, which
 -- may still include earlier transactions. The subquery reads the setting before the outer query changes it.
 -- Parameters: 1 idle timeout, with its unit (StoreContext.idleTimeout)
+-- Returns the backend's pid, and deadlock_timeout in milliseconds.
 -- Reads: pg_class by name · Locks: nothing
 set transaction isolation level read committed, read write;
-select pg_catalog.set_config('synchronous_commit', 'off', true),
+select pg_catalog.pg_backend_pid(),
+       (date_part('epoch', pg_catalog.current_setting('deadlock_timeout')::interval) * 1000)::bigint,
+       pg_catalog.set_config('fanout.role', pg_catalog.current_setting('role'), true),
+       pg_catalog.set_config('synchronous_commit', 'off', true),
        pg_catalog.set_config('idle_in_transaction_session_timeout', ?, true),
        pg_catalog.set_config('fanout.delivery', 'begun', true),
        pg_catalog.set_config('fanout.synchronous_commit', s.level, true),

@@ -1,5 +1,6 @@
 -- Precedes the checkpoint of a transactional delivery, in the same round trip. Applies the planner settings of
 -- begin-engine.sql, and checks the marker of begin-delivery.sql.
+-- Runs deferred triggers first, under the projection's settings and while DeadlockGuard watches their locks. Then undoes a SET ROLE.
 -- Fails with FO005 if the marker is gone: the projection ran COMMIT or ROLLBACK as SQL, so its effects and the cursor
 -- would not commit together. Every savepoint that a projection can set is newer than the marker.
 -- Sets the idle timeout again, because the lease row is locked from here on and the projection may have changed it.
@@ -9,6 +10,10 @@
 -- commits synchronously. The level is the session's, or 'on'.
 -- Parameters: 1 idle timeout, with its unit (StoreContext.idleTimeout)
 -- Reads: pg_class by name · Locks: nothing
+set constraints all immediate;
+select pg_catalog.set_config('role', r.name, true)
+  from pg_catalog.current_setting('fanout.role', true) r (name)
+ where r.name not in ('', pg_catalog.current_setting('role'));
 select ${schema}.demand(pg_catalog.current_setting('fanout.delivery', true) = 'begun',
                         'FO005', 'not the transaction that the delivery began'),
        pg_catalog.set_config('idle_in_transaction_session_timeout', ?, true),

@@ -76,6 +76,16 @@ enum BrokenEngine {
             "if (!isOwned(lease))",
             "if (false)"),
 
+    GATE_COMMIT_NOT_FENCED(
+            "the store accepts a transaction per event with a stale lease token",
+            "dev.fanout.testkit.memory.MemoryCursors",
+            "database.leases.fence(",
+            "if (!GateCommits.isGateCommit(advance)) database.leases.fence("),
+    GATES_NOT_CONFIRMED(
+            "the cursor passes an event whose transaction a crash has undone",
+            "dev.fanout.testkit.memory.MemoryCursors",
+            "require(hasReached(advance, entity, version))",
+            "{}"),
     TAIL_IGNORED(
             "a child that is attached at the tail starts at the beginning",
             "dev.fanout.testkit.memory.CursorTable",

@@ -1,0 +1,11 @@
+-- Returns a row if the backend :pid and another one wait for each other's locks, or if one has waited :millis for the other.
+-- Reads: pg_locks · Locks: nothing
+with waits as materialized (
+    select l.pid, l.waitstart, pg_catalog.pg_blocking_pids(l.pid) as blockers from pg_catalog.pg_locks l where not l.granted
+)
+select true
+  from waits w
+ where (w.pid = :pid or :pid = any (w.blockers))
+   and (w.waitstart <= pg_catalog.clock_timestamp() - :millis::bigint * interval '1 millisecond'
+        or exists (select from waits own where own.pid = :pid and w.pid = any (own.blockers)))
+ limit 1
