@@ -60,8 +60,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>A graceful stop repeats no call that succeeds within its timeout of 30 seconds.
  *   <li>A process starts no call once another process may have taken over its work.
  *   <li>A crash repeats at most the running calls and about two seconds of finished work.
- *   <li>A transactional handler holds its locks for 100 ms and one call, and sharing a transaction between events
- *       causes no deadlock. If you override the batch method, a call is a whole batch.
+ *   <li>A transactional handler holds its locks for 100 ms and one call. If a transaction that events share is in a
+ *       lock conflict, fanout rolls it back and repeats their calls. If you override the batch method, a call is a
+ *       whole batch, which can deadlock.
  *   <li>Network errors and timeouts are retried for about three days, across restarts.
  *   <li>A slow or failing child falls behind alone, and you can query its lag at any time.
  * </ul>

@@ -12,7 +12,7 @@ import java.util.Objects;
  *
  * <p>Consecutive events share a transaction. The engine commits it between two events, on PostgreSQL after about
  * 100 ms. If any event is not acknowledged, the transaction is rolled back and its events are delivered again. So it is if
- * a later event has to wait for a lock, which prevents deadlocks; events then get a transaction each for a while.
+ * the transaction is in a lock conflict. {@link ChildSpec#transactionPerEvent()} turns sharing off.
  *
  * @param <T> the store's transaction handle, {@code java.sql.Connection} for PostgreSQL
  */

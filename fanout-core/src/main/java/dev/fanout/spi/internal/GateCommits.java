@@ -22,20 +22,21 @@ import java.util.Map;
  * <p>The next owner needs no confirmation, and so may be of an earlier release. Its lease is committed after the gates that
  * it reads, and a crash loses only the latest commits.
  */
-public enum GateCommits {
-    SUPPORTED;
+public interface GateCommits {
 
-    public static boolean isGateCommit(Advance advance) {
+    GateCommits SUPPORTED = new GateCommits() {};
+
+    static boolean isGateCommit(Advance advance) {
         return advance.to().equals(advance.from());
     }
 
     /** Returns the gates that a checkpoint requires. */
-    public static Map<Long, Long> confirmed(Advance checkpoint) {
+    static Map<Long, Long> confirmed(Advance checkpoint) {
         return checkpoint.gates().equals(checkpoint.passed()) ? checkpoint.gates() : Map.of();
     }
 
     /** Returns what a checkpoint writes. */
-    public static Advance withoutConfirmed(Advance checkpoint) {
+    static Advance withoutConfirmed(Advance checkpoint) {
         if (confirmed(checkpoint).isEmpty()) {
             return checkpoint;
         }

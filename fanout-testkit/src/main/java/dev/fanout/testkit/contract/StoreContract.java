@@ -177,6 +177,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** Transactions that store only a gate. */
+    @Nested
+    class CommittingGates extends GateCommitContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** Parked entities. */
     @Nested
     class Parking extends ParkedContract<T> {
