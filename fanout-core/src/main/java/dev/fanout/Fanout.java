@@ -551,7 +551,7 @@ public final class Fanout<T> implements AutoCloseable {
 
     /** {@return the API for rebuilding derived stores, and for importing and pruning history} */
     public Rebuilds<T> rebuilds() {
-        return new DefaultRebuilds<>(engine, this::append);
+        return new DefaultRebuilds<>(engine, this::append, this::plan);
     }
 
     /**

@@ -97,7 +97,8 @@ public interface FanoutInterceptor {
         }
 
         /**
-         * Reports that an append call returned.
+         * Reports that an append call returned. With the starter's {@code fanout.publish=at-commit}, a published event
+         * is not written yet: its result has the event's id and streams, and the version 0.
          *
          * @param results the result of each append
          */

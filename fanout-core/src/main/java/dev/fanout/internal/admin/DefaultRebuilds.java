@@ -14,6 +14,7 @@ import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.UnknownChildException;
+import dev.fanout.internal.append.AppendPlan;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.rebuild.RebuildPlanner;
 import dev.fanout.internal.retention.HistoryRules;
@@ -37,8 +38,10 @@ import dev.fanout.spi.internal.engine.DirectAppends;
 import dev.fanout.spi.internal.engine.ManagedStore;
 import dev.fanout.spi.internal.engine.TestResets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -47,6 +50,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
 /**
@@ -61,15 +65,19 @@ public final class DefaultRebuilds<T> implements Rebuilds<T>, DirectAppends<T>, 
 
     private final Engine<T> engine;
     private final BiConsumer<T, List<Append>> append;
+    private final BiFunction<T, List<Append>, AppendPlan> planner;
 
     /**
      * Creates the rebuild operations.
      *
      * @param append appends a batch by the same path as the application
+     * @param planner checks and encodes a batch
      */
-    public DefaultRebuilds(Engine<T> engine, BiConsumer<T, List<Append>> append) {
+    public DefaultRebuilds(
+            Engine<T> engine, BiConsumer<T, List<Append>> append, BiFunction<T, List<Append>, AppendPlan> planner) {
         this.engine = engine;
         this.append = append;
+        this.planner = planner;
     }
 
     @Override
@@ -142,6 +150,28 @@ public final class DefaultRebuilds<T> implements Rebuilds<T>, DirectAppends<T>, 
 
     @Override
     public void expectCommit() {
+        engine.appended(false);
+    }
+
+    @Override
+    public Prepared prepare(T tx, Append event) {
+        List<Prepared> prepared = new ArrayList<>(1);
+        engine.engineConfig()
+                .fanoutInterceptorChain()
+                .append(List.of(event), batch -> planner.apply(tx, batch), plan -> {
+                    prepared.add(plan.prepared());
+                    return plan.appended(List.of(new Appends.Result.Written(0)));
+                });
+        return prepared.get(0);
+    }
+
+    @Override
+    public void write(T tx, Collection<Prepared> batch) {
+        List<Appends.EntityAppend> inLockOrder = batch.stream()
+                .map(Prepared::append)
+                .sorted(Comparator.comparing(Appends.EntityAppend::entity))
+                .toList();
+        engine.store().appends().append(tx, inLockOrder);
         engine.appended(false);
     }
 

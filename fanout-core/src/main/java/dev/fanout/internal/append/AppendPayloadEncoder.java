@@ -18,7 +18,7 @@ import java.util.List;
 final class AppendPayloadEncoder {
 
     /** Roughly the heap that an event needs besides its documents, in the plan, the driver and the result. */
-    private static final int BYTES_PER_EVENT = 512;
+    static final int BYTES_PER_EVENT = 512;
 
     private final Codec codec;
     private final int payloadLimit;

@@ -12,6 +12,7 @@ import dev.fanout.spi.Appends.NewEvent;
 import dev.fanout.spi.Appends.Result;
 import dev.fanout.spi.Appends.Route;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.internal.engine.DirectAppends.Prepared;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -85,6 +86,13 @@ public final class AppendPlan {
     /** Returns the appends sorted by entity. Appends to the same entity keep the caller's order. */
     public List<EntityAppend> inLockOrder() {
         return inLockOrder;
+    }
+
+    /** Returns the plan's only event for a later write. */
+    public Prepared prepared() {
+        NewEvent event = inLockOrder.get(0).events().get(0);
+        long bytes = Utf8Length.length(event.payload()) + NewEvent.size(event.headers());
+        return new Prepared(inLockOrder.get(0), bytes + AppendPayloadEncoder.BYTES_PER_EVENT);
     }
 
     /** Converts the store's results, which are in lock order, to API results in the caller's order. */

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spi.internal.engine;
 
+import dev.fanout.Append;
 import dev.fanout.Settings;
 import dev.fanout.spi.Appends;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
@@ -41,6 +43,31 @@ public interface DirectAppends<T> {
      * @return the numbers of the streams; empty if an interceptor or an upcaster needs the events to pass {@code append}
      */
     Optional<List<Integer>> streams(T tx, String entityType, String eventType);
+
+    /**
+     * Checks, encodes and routes an append inside the interceptors' scopes, and writes nothing.
+     *
+     * @param tx the open transaction
+     * @param append an append of one event
+     * @return the append for {@link #write}
+     */
+    Prepared prepare(T tx, Append append);
+
+    /**
+     * Writes prepared appends in one call, in lock order. Appends to the same entity keep their order.
+     *
+     * @param tx the transaction that prepared them
+     * @param batch the appends
+     */
+    void write(T tx, Collection<Prepared> batch);
+
+    /**
+     * An append that is ready to be written.
+     *
+     * @param append the encoded append
+     * @param bytes its size, as {@link Settings#batchBytes()} counts it
+     */
+    record Prepared(Appends.EntityAppend append, long bytes) {}
 
     /**
      * Recovers an emptied schema at once, instead of at the node's next survey.

@@ -17,7 +17,8 @@ import java.lang.annotation.Target;
  * record OrderPlaced(long orderId, BigDecimal total) {}
  * </pre>
  *
- * <p>The {@link EventAppender} appends the event at once, in the publisher's thread and transaction. Publishing without a
+ * <p>The {@link EventAppender} appends the event in the publisher's thread and transaction: at once, or just before the
+ * commit with {@code fanout.publish=at-commit}. Publishing without a
  * transaction fails. A failed append marks the transaction rollback-only. The class must not extend {@code ApplicationEvent}.
  */
 @Documented

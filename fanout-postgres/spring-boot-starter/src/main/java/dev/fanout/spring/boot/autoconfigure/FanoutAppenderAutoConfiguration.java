@@ -4,6 +4,7 @@ package dev.fanout.spring.boot.autoconfigure;
 import dev.fanout.Fanout;
 import dev.fanout.spring.boot.EventAppender;
 import dev.fanout.spring.boot.internal.DataSourceSelection;
+import dev.fanout.spring.boot.internal.FanoutProperties.Publish;
 import dev.fanout.spring.boot.internal.append.PublishedEventListener;
 import dev.fanout.spring.boot.internal.append.TransactionTracker;
 import dev.fanout.spring.boot.internal.append.TransactionalEventAppender;
@@ -16,9 +17,11 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Role;
+import org.springframework.core.env.Environment;
 
 /** Provides the {@link EventAppender} and appends published events through it. */
 @AutoConfiguration(after = FanoutAutoConfiguration.class)
@@ -31,8 +34,10 @@ public final class FanoutAppenderAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static TransactionTracker fanoutTransactionTracker() {
-        return new TransactionTracker();
+    static TransactionTracker fanoutTransactionTracker(Environment environment) {
+        Publish publish =
+                Binder.get(environment).bind("fanout.publish", Publish.class).orElse(Publish.IMMEDIATE);
+        return new TransactionTracker(publish == Publish.AT_COMMIT);
     }
 
     @Bean

@@ -11,7 +11,10 @@ import dev.fanout.testkit.TestDatabase;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Phaser;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -20,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.event.SimpleApplicationEventMulticaster;
+import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.UnexpectedRollbackException;
@@ -75,6 +79,25 @@ class PublishedEventsTest {
     void resetMulticaster() {
         MULTICASTER.setTaskExecutor(null);
         MULTICASTER.setErrorHandler(null);
+    }
+
+    @Test
+    void a_deadlock_names_the_property_that_prevents_it() {
+        Phaser bothLocked = new Phaser(2);
+        CompletableFuture<?>[] checkouts = Stream.of(1, -1)
+                .map(id -> CompletableFuture.runAsync(
+                        () -> tx.executeWithoutResult(status -> {
+                            context.publishEvent(new Placed(9000 + id, "deadlock"));
+                            bothLocked.arriveAndAwaitAdvance();
+                            context.publishEvent(new Placed(9000 - id, "deadlock"));
+                            status.setRollbackOnly();
+                        }),
+                        task -> new Thread(task).start()))
+                .toArray(CompletableFuture<?>[]::new);
+
+        assertThatThrownBy(CompletableFuture.allOf(checkouts)::join)
+                .hasCauseInstanceOf(CannotAcquireLockException.class)
+                .hasMessageContaining("fanout.publish=at-commit");
     }
 
     @Test

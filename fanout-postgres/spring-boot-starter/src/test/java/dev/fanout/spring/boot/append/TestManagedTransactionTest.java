@@ -11,14 +11,18 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.test.annotation.DirtiesContext;
+import org.springframework.test.context.TestPropertySource;
 import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
 import org.springframework.test.context.transaction.TestTransaction;
 import org.springframework.transaction.annotation.Transactional;
 
 @FanoutTest
 @SpringJUnitConfig({AppenderFixture.class, TestManagedTransactionTest.Pool.class})
+@TestPropertySource(properties = "fanout.publish=at-commit")
 @DirtiesContext
 @Tag("long")
 class TestManagedTransactionTest {
@@ -35,6 +39,16 @@ class TestManagedTransactionTest {
     @BeforeAll
     static void remember(TestDatabase testDatabase) {
         database = testDatabase;
+    }
+
+    @Test
+    @Transactional
+    void a_published_event_does_not_wait_for_the_commit_of_the_test(@Autowired ApplicationContext context) {
+        context.publishEvent(new PublishedEventsTest.Placed(2, "shop"));
+
+        JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));
+        assertThat(jdbc.queryForObject("select count(*) from fanout.event", Long.class))
+                .isOne();
     }
 
     @Test

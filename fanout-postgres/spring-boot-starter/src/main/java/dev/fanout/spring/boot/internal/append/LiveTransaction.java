@@ -2,14 +2,21 @@
 package dev.fanout.spring.boot.internal.append;
 
 import dev.fanout.jdbc.internal.ThreadTransaction;
+import dev.fanout.spring.boot.EventAppender;
 import dev.fanout.spring.boot.internal.DataSourceTargets;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.PriorityOrdered;
+import org.springframework.dao.InvalidDataAccessApiUsageException;
+import org.springframework.dao.QueryTimeoutException;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.transaction.TransactionException;
+import org.springframework.transaction.TransactionTimedOutException;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -30,6 +37,8 @@ public final class LiveTransaction implements TransactionSynchronization, Priori
     private final boolean readOnly;
     private final @Nullable JpaTransaction jpa;
     private @Nullable Runnable onCommit;
+    private final Map<EventAppender, PendingEvents> pending = new LinkedHashMap<>();
+    private boolean deferring;
 
     private LiveTransaction(
             DataSource dataSource, ConnectionHolder holder, boolean readOnly, @Nullable JpaTransaction jpa) {
@@ -94,6 +103,57 @@ public final class LiveTransaction implements TransactionSynchronization, Priori
     @Nullable
     JpaTransaction jpa() {
         return jpa;
+    }
+
+    /** Returns the unwritten events of each appender. Several contexts can share a transaction manager. */
+    Map<EventAppender, PendingEvents> pending() {
+        return pending;
+    }
+
+    /**
+     * Returns whether an event can wait for the commit. A test's transaction usually never commits. While two managers
+     * have a transaction, Spring reports the savepoints of both to the inner one.
+     */
+    boolean canDefer() {
+        if (ThreadTransaction.open().size() == 1) {
+            return deferring && !TransactionTracker.inTestTransaction();
+        }
+        return deferring
+                && TransactionSynchronizationManager.getResourceMap().values().stream()
+                        .noneMatch(resource -> resource instanceof ConnectionHolder other
+                                && !other.equals(holder)
+                                && TransactionSynchronizationManager.hasResource(new Key(other)));
+    }
+
+    /** Writes the pending events, with those that JPA's flush publishes. Any later event is appended at once. */
+    void writePending() {
+        try {
+            if (jpa != null && !readOnly) {
+                jpa.autoFlush();
+            }
+            deferring = false;
+            pending.values().forEach(PendingEvents::write);
+        } catch (TransactionException e) {
+            // Spring does not roll back after this type, and its reset of auto-commit would commit without the events.
+            String message = "appending the published events: " + e.getMessage();
+            throw e instanceof TransactionTimedOutException
+                    ? new QueryTimeoutException(message, e)
+                    : new InvalidDataAccessApiUsageException(message, e);
+        }
+    }
+
+    void deferUntilCommit() {
+        deferring = true;
+    }
+
+    @Override
+    public void savepoint(Object savepoint) {
+        pending.values().forEach(events -> events.savepoint(savepoint));
+    }
+
+    @Override
+    public void savepointRollback(Object savepoint) {
+        pending.values().forEach(events -> events.rollbackTo(savepoint));
     }
 
     void onCommit(Runnable action) {

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.append;
 
+import dev.fanout.Append;
 import dev.fanout.spring.boot.EventAppender;
 import dev.fanout.spring.boot.FanoutEvent;
+import java.sql.SQLException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -13,6 +15,7 @@ import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.context.event.GenericApplicationListener;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.dao.CannotAcquireLockException;
 
 /** Appends each published event whose class has {@link FanoutEvent}, in the publisher's thread and transaction. */
 public final class PublishedEventListener implements GenericApplicationListener {
@@ -61,7 +64,11 @@ public final class PublishedEventListener implements GenericApplicationListener 
                 : event;
         try {
             EventMapping mapping = mappings.computeIfAbsent(payload.getClass(), EventMapping::new);
-            appender.get().append(mapping.toAppend(payload));
+            Append append = mapping.toAppend(payload);
+            EventAppender target = appender.get();
+            if (!(target instanceof TransactionalEventAppender own && own.defer(append))) {
+                target.append(append);
+            }
         } catch (RuntimeException e) {
             // A multicaster's ErrorHandler may swallow the exception. The change must not commit without its event.
             DataSource source = dataSource.get();
@@ -69,6 +76,14 @@ public final class PublishedEventListener implements GenericApplicationListener 
                     source == null ? null : LiveTransaction.current(TransactionalEventAppender.transactionKey(source));
             if (transaction != null) {
                 transaction.setRollbackOnly();
+            }
+            if (e instanceof CannotAcquireLockException
+                    && e.getCause() instanceof SQLException cause
+                    && "40P01".equals(cause.getSQLState())) {
+                throw new CannotAcquireLockException(
+                        e.getMessage()
+                                + ". With fanout.publish=at-commit, a transaction locks the entities of its published events in a fixed order",
+                        cause);
             }
             throw e;
         }

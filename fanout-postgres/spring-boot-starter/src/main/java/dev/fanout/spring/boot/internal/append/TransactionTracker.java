@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.append;
 
+import java.lang.reflect.Method;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.core.PriorityOrdered;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.transaction.ConfigurableTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * Adds a listener to every JDBC and JPA transaction manager bean, before the manager begins its first transaction. It
@@ -20,8 +24,27 @@ public final class TransactionTracker implements BeanPostProcessor, PriorityOrde
     private static final boolean JPA_PRESENT = isPresent("org.springframework.orm.jpa.JpaTransactionManager")
             && isPresent("jakarta.persistence.EntityManager");
 
-    /** Creates the post-processor. */
-    public TransactionTracker() {}
+    private static final String TEST_TRANSACTION = "org.springframework.test.context.transaction.TestTransaction";
+    private static final @Nullable Method TEST_IS_ACTIVE = isPresent(TEST_TRANSACTION)
+            ? ReflectionUtils.findMethod(
+                    ClassUtils.resolveClassName(TEST_TRANSACTION, TransactionTracker.class.getClassLoader()),
+                    "isActive")
+            : null;
+
+    private final boolean atCommit;
+
+    /**
+     * Creates the post-processor.
+     *
+     * @param atCommit whether published events wait for the commit
+     */
+    public TransactionTracker(boolean atCommit) {
+        this.atCommit = atCommit;
+    }
+
+    static boolean inTestTransaction() {
+        return TEST_IS_ACTIVE != null && Boolean.TRUE.equals(ReflectionUtils.invokeMethod(TEST_IS_ACTIVE, null));
+    }
 
     private static boolean isPresent(String className) {
         return ClassUtils.isPresent(className, TransactionTracker.class.getClassLoader());
@@ -55,6 +78,9 @@ public final class TransactionTracker implements BeanPostProcessor, PriorityOrde
     public Object postProcessAfterInitialization(Object bean, String beanName) {
         if (bean instanceof ConfigurableTransactionManager manager) {
             track(manager);
+            if (atCommit && manager instanceof PlatformTransactionManager) {
+                manager.addListener(new AtCommit());
+            }
         }
         return bean;
     }
@@ -62,5 +88,29 @@ public final class TransactionTracker implements BeanPostProcessor, PriorityOrde
     @Override
     public int getOrder() {
         return HIGHEST_PRECEDENCE;
+    }
+
+    /** Spring calls a manager's listeners after all synchronizations, and so after every before-commit event listener. */
+    private static final class AtCommit implements TransactionExecutionListener {
+
+        @Override
+        public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+            ifNew(transaction, LiveTransaction::deferUntilCommit);
+        }
+
+        @Override
+        public void beforeCommit(TransactionExecution transaction) {
+            ifNew(transaction, LiveTransaction::writePending);
+        }
+
+        private static void ifNew(TransactionExecution transaction, Consumer<LiveTransaction> action) {
+            if (transaction.isNewTransaction() && TransactionSynchronizationManager.isSynchronizationActive()) {
+                for (Object synchronization : TransactionSynchronizationManager.getSynchronizations()) {
+                    if (synchronization instanceof LiveTransaction live) {
+                        action.accept(live);
+                    }
+                }
+            }
+        }
     }
 }

@@ -12,9 +12,11 @@ import dev.fanout.spring.boot.EventAppender;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
@@ -69,7 +71,9 @@ public final class TransactionalEventAppender implements EventAppender {
 
     @Override
     public void schedule(String key, Instant dueAt, Append append) {
-        onConnection(flushedTransaction(List.of()), connection -> {
+        LiveTransaction transaction = flushedTransaction(List.of());
+        transaction.pending().values().forEach(events -> events.writeBefore(List.of(append)));
+        onConnection(transaction, connection -> {
             fanout.get().schedule(connection, key, dueAt, append);
             return key;
         });
@@ -79,6 +83,25 @@ public final class TransactionalEventAppender implements EventAppender {
     public boolean cancel(String tenant, String key) {
         return onConnection(
                 flushedTransaction(List.of()), connection -> fanout.get().cancel(connection, tenant, key));
+    }
+
+    /** Prepares a published event for the commit. Returns false if the caller must append it at once. */
+    @SuppressWarnings("unchecked")
+    boolean defer(Append append) {
+        LiveTransaction transaction = LiveTransaction.current(dataSource);
+        if (transaction == null || transaction.isReadOnly() || !transaction.canDefer()) {
+            return false;
+        }
+        var engine = (DirectAppends<Connection>) fanout.get().rebuilds();
+        var event = onConnection(transaction, connection -> engine.prepare(connection, append));
+        Consumer<Collection<DirectAppends.Prepared>> writer = batch -> onConnection(transaction, connection -> {
+            engine.write(connection, batch);
+            return batch;
+        });
+        PendingEvents pending = transaction.pending().computeIfAbsent(this, key -> new PendingEvents(writer));
+        pending.add(event, engine.settings().batchBytes());
+        transaction.onCommit(fanout.get()::committed);
+        return true;
     }
 
     /** Flushes first, so that every transaction locks the application's rows before fanout's. */
@@ -145,6 +168,7 @@ public final class TransactionalEventAppender implements EventAppender {
     }
 
     private List<Appended> write(LiveTransaction transaction, List<Append> batch) {
+        transaction.pending().values().forEach(events -> events.writeBefore(batch));
         Fanout<Connection> engine = fanout.get();
         List<Appended> appended = onConnection(transaction, connection -> engine.append(connection, batch));
         transaction.onCommit(engine::committed);

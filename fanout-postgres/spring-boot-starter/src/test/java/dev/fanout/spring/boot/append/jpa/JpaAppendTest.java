@@ -50,6 +50,7 @@ import org.springframework.dao.QueryTimeoutException;
 import org.springframework.data.domain.AbstractAggregateRoot;
 import org.springframework.data.jpa.repository.JpaRepository;
 import org.springframework.data.jpa.repository.config.EnableJpaRepositories;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
@@ -167,6 +168,27 @@ class JpaAppendTest {
     @AfterAll
     static void stop() {
         context.close();
+    }
+
+    @Test
+    void at_commit_appends_the_events_of_the_last_flush_after_that_flush() {
+        try (var deferring = new SpringApplicationBuilder(Application.class)
+                .web(WebApplicationType.NONE)
+                .properties("spring.main.banner-mode=off", "fanout.publish=at-commit", "fanout.schema=deferred")
+                .run()) {
+            JdbcTemplate jdbc = new JdbcTemplate(deferring.getBean(DataSource.class));
+            String placed = "select count(*) from deferred.event where payload ->> 'purchaseId' is not null";
+            new TransactionTemplate(deferring.getBean(JpaTransactionManager.class)).executeWithoutResult(status -> {
+                Purchase purchase =
+                        deferring.getBean(Purchases.class).findById(id).orElseThrow();
+                purchase.note = "changed";
+                purchase.onWrite = () -> {
+                    deferring.publishEvent(new Placed(purchase));
+                    assertThat(jdbc.queryForObject(placed, Long.class)).isZero();
+                };
+            });
+            assertThat(database.number(placed)).isOne();
+        }
     }
 
     @Test

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.append;
+
+import dev.fanout.Append;
+import dev.fanout.EntityRef;
+import dev.fanout.spi.internal.engine.DirectAppends.Prepared;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.WeakHashMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The events that one transaction has published and not yet written. They form an immutable linked list, so a rollback
+ * to a savepoint both drops the later events and restores the earlier ones whose write it undoes.
+ */
+final class PendingEvents {
+
+    private record Node(
+            Prepared event, long totalBytes, @Nullable Node previous) {}
+
+    // The keys are weak because Spring does not report the release of a savepoint.
+    private final Map<Object, @Nullable Node> savepoints = new WeakHashMap<>();
+    private final Consumer<Collection<Prepared>> writer;
+    private @Nullable Node last;
+
+    PendingEvents(Consumer<Collection<Prepared>> writer) {
+        this.writer = writer;
+    }
+
+    /** Writes the earlier events first if this one would take them over the limit of one call. */
+    void add(Prepared event, long limit) {
+        if (last != null && last.totalBytes() + event.bytes() > limit) {
+            write();
+        }
+        last = new Node(event, event.bytes() + (last == null ? 0 : last.totalBytes()), last);
+    }
+
+    /** Writes the events if the batch would otherwise overtake an event of one of its entities. */
+    void writeBefore(List<Append> batch) {
+        Set<EntityRef> entities = batch.stream().map(Append::entity).collect(Collectors.toSet());
+        for (Node node = last; node != null; node = node.previous()) {
+            if (entities.contains(node.event().append().entity())) {
+                write();
+                return;
+            }
+        }
+    }
+
+    /** Keeps the events after a failure, so that a caller who catches it cannot commit without them. */
+    void write() {
+        Deque<Prepared> events = new ArrayDeque<>();
+        for (Node node = last; node != null; node = node.previous()) {
+            events.addFirst(node.event());
+        }
+        if (!events.isEmpty()) {
+            writer.accept(events);
+            last = null;
+        }
+    }
+
+    void savepoint(Object savepoint) {
+        savepoints.put(savepoint, last);
+    }
+
+    /** An unknown savepoint precedes the first event. */
+    void rollbackTo(Object savepoint) {
+        last = savepoints.get(savepoint);
+    }
+}
