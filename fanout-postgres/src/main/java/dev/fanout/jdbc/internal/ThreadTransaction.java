@@ -6,6 +6,7 @@ import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +32,7 @@ public final class ThreadTransaction implements AutoCloseable {
     private final List<ThreadTransaction> open = OPEN.get();
     private final Supplier<Connection> connection;
     private final BitSet appended = new BitSet();
+    private @Nullable Consumer<List<EntityRef>> beforeAppend;
 
     /** Registers a transaction until {@link #close}. The connection is supplied on demand, because it may be lazy. */
     public ThreadTransaction(Supplier<Connection> connection) {
@@ -50,6 +52,15 @@ public final class ThreadTransaction implements AutoCloseable {
     /** Returns the hashes of the entities that the transaction has appended to. */
     public BitSet appended() {
         return appended;
+    }
+
+    /** Returns the action that writes deferred events before an append to their entities, if events were deferred. */
+    public @Nullable Consumer<List<EntityRef>> beforeAppend() {
+        return beforeAppend;
+    }
+
+    public void beforeAppend(Consumer<List<EntityRef>> action) {
+        beforeAppend = action;
     }
 
     @Override

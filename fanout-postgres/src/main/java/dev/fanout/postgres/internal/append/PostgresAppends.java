@@ -6,7 +6,9 @@ import dev.fanout.Entity;
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import dev.fanout.Payload;
+import dev.fanout.jdbc.internal.ThreadTransaction;
 import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.SelfDeadlockGuard;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StandbyGuard;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
@@ -53,9 +55,9 @@ public final class PostgresAppends implements Appends<Connection> {
         Runnable ended = () -> {};
         try {
             requireWritable(tx);
-            ended = storeContext
-                    .selfDeadlockGuard()
-                    .beforeAppend(tx, batch.stream().map(EntityAppend::entity).toList());
+            List<EntityRef> entities = batch.stream().map(EntityAppend::entity).toList();
+            writeDeferred(tx, entities);
+            ended = storeContext.selfDeadlockGuard().beforeAppend(tx, entities);
             if (DistinctBatchCall.supports(batch)) {
                 return distinctCall.run(tx, batch);
             }
@@ -75,6 +77,17 @@ public final class PostgresAppends implements Appends<Connection> {
     @Override
     public <E> Optional<E> extension(Class<E> type) {
         return storeContext.extensions().find(type);
+    }
+
+    /** Keeps an append from overtaking the events that wait for the commit of the same transaction. */
+    private static void writeDeferred(Connection tx, List<EntityRef> entities) {
+        for (ThreadTransaction open : ThreadTransaction.open()) {
+            var action = open.beforeAppend();
+            if (action != null
+                    && SelfDeadlockGuard.physical(open.connection()).equals(SelfDeadlockGuard.physical(tx))) {
+                action.accept(entities);
+            }
+        }
     }
 
     /** Refuses a connection that has no writable transaction in the database that the engine serves. */

@@ -154,7 +154,8 @@ public final class SelfDeadlockGuard implements ThreadTransaction.LockCheck {
         }
     }
 
-    private static Connection physical(Connection connection) {
+    /** Returns the driver's connection, unless a wrapper hides it. */
+    public static Connection physical(Connection connection) {
         try {
             return connection.isWrapperFor(BaseConnection.class) ? connection.unwrap(BaseConnection.class) : connection;
         } catch (SQLException hidden) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.Append;
+import dev.fanout.Fanout;
 import dev.fanout.FanoutInterceptor;
 import dev.fanout.spring.boot.EventAppender;
 import dev.fanout.spring.boot.FanoutCustomizer;
@@ -170,6 +171,19 @@ class PublishAtCommitTest {
             template(TransactionDefinition.PROPAGATION_NESTED).executeWithoutResult(nested -> publish("nested", 4));
         });
         assertThat(notes("nested")).containsExactly("1", "4");
+    }
+
+    @Test
+    @SuppressWarnings("unchecked")
+    void a_direct_append_follows_the_published_events_of_its_entity() {
+        Fanout<Connection> fanout = context.getBean(Fanout.class);
+        Append direct = Append.to("product", "mixed").event("product.sold", new Sold("mixed", 2));
+        tx.executeWithoutResult(status -> {
+            publish("mixed", 1);
+            jdbc.execute((Connection connection) -> fanout.append(connection, direct));
+            publish("mixed", 3);
+        });
+        assertThat(notes("mixed")).containsExactly("1", "2", "3");
     }
 
     @Test

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.append;
 
+import dev.fanout.EntityRef;
 import dev.fanout.jdbc.internal.ThreadTransaction;
 import dev.fanout.spring.boot.EventAppender;
 import dev.fanout.spring.boot.internal.DataSourceTargets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.PriorityOrdered;
@@ -105,9 +108,17 @@ public final class LiveTransaction implements TransactionSynchronization, Priori
         return jpa;
     }
 
-    /** Returns the unwritten events of each appender. Several contexts can share a transaction manager. */
-    Map<EventAppender, PendingEvents> pending() {
-        return pending;
+    /** Returns the unwritten events of an appender. Several contexts can share a transaction manager. */
+    PendingEvents pending(EventAppender appender, Supplier<PendingEvents> empty) {
+        registration.beforeAppend(this::writeBefore);
+        return pending.computeIfAbsent(appender, key -> empty.get());
+    }
+
+    /** Writes nothing while suspended, when {@link #connection} belongs to another transaction. */
+    void writeBefore(List<EntityRef> entities) {
+        if (holder.equals(TransactionSynchronizationManager.getResource(dataSource))) {
+            pending.values().forEach(events -> events.writeBefore(entities));
+        }
     }
 
     /**

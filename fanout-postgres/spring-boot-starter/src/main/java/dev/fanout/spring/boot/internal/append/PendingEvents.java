@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.append;
 
-import dev.fanout.Append;
 import dev.fanout.EntityRef;
 import dev.fanout.spi.internal.engine.DirectAppends.Prepared;
 import java.util.ArrayDeque;
@@ -12,7 +11,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,8 +40,8 @@ final class PendingEvents {
     }
 
     /** Writes the events if the batch would otherwise overtake an event of one of its entities. */
-    void writeBefore(List<Append> batch) {
-        Set<EntityRef> entities = batch.stream().map(Append::entity).collect(Collectors.toSet());
+    void writeBefore(List<EntityRef> batch) {
+        Set<EntityRef> entities = Set.copyOf(batch);
         for (Node node = last; node != null; node = node.previous()) {
             if (entities.contains(node.event().append().entity())) {
                 write();
@@ -59,8 +57,14 @@ final class PendingEvents {
             events.addFirst(node.event());
         }
         if (!events.isEmpty()) {
-            writer.accept(events);
-            last = null;
+            Node unwritten = last;
+            last = null; // The store calls writeBefore for this write too.
+            try {
+                writer.accept(events);
+            } catch (RuntimeException | Error e) {
+                last = unwritten;
+                throw e;
+            }
         }
     }
 

@@ -72,7 +72,7 @@ public final class TransactionalEventAppender implements EventAppender {
     @Override
     public void schedule(String key, Instant dueAt, Append append) {
         LiveTransaction transaction = flushedTransaction(List.of());
-        transaction.pending().values().forEach(events -> events.writeBefore(List.of(append)));
+        transaction.writeBefore(List.of(append.entity()));
         onConnection(transaction, connection -> {
             fanout.get().schedule(connection, key, dueAt, append);
             return key;
@@ -98,7 +98,7 @@ public final class TransactionalEventAppender implements EventAppender {
             engine.write(connection, batch);
             return batch;
         });
-        PendingEvents pending = transaction.pending().computeIfAbsent(this, key -> new PendingEvents(writer));
+        PendingEvents pending = transaction.pending(this, () -> new PendingEvents(writer));
         pending.add(event, engine.settings().batchBytes());
         transaction.onCommit(fanout.get()::committed);
         return true;
@@ -168,7 +168,7 @@ public final class TransactionalEventAppender implements EventAppender {
     }
 
     private List<Appended> write(LiveTransaction transaction, List<Append> batch) {
-        transaction.pending().values().forEach(events -> events.writeBefore(batch));
+        transaction.writeBefore(batch.stream().map(Append::entity).toList());
         Fanout<Connection> engine = fanout.get();
         List<Appended> appended = onConnection(transaction, connection -> engine.append(connection, batch));
         transaction.onCommit(engine::committed);
