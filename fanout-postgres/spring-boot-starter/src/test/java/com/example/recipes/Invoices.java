@@ -5,6 +5,7 @@ import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.stereotype.Component;
+import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 
 @Component
@@ -20,7 +21,7 @@ class Invoices {
     record OrderCompleted(String orderId) {}
 
     @FanoutHandler("create-invoice") // instead of @ApplicationModuleListener
-    @Transactional
+    @Transactional(propagation = Propagation.REQUIRES_NEW)
     void on(OrderCompleted event) {
         jdbc.update("insert into invoice (order_id) values (?)", event.orderId());
     }

@@ -26,6 +26,9 @@ import org.springframework.aot.hint.annotation.Reflective;
  * its database writes happen exactly once. Otherwise the method is called at least once. Every exception is retried for about three
  * days, and again after a restart.
  *
+ * <p>Consecutive events may share that transaction. With {@code propagation = REQUIRES_NEW}, each event has its own, and the
+ * annotation's timeout applies.
+ *
  * <p>Every string attribute accepts <code>${...}</code> placeholders.
  */
 @Documented

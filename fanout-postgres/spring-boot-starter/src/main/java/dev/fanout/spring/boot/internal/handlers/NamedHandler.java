@@ -8,6 +8,7 @@ import dev.fanout.Projection;
 import dev.fanout.StartRefusedException;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.spring.boot.FanoutHandler;
+import dev.fanout.spring.boot.internal.transaction.JoiningAttributeSource;
 import java.sql.Connection;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -31,7 +32,14 @@ final class NamedHandler implements Projection, TransactionalProjection<Connecti
     private final SkippedErasures erasures;
     private volatile @Nullable Map<String, Target> targets;
 
-    private record Target(Object instance, HandlerMethod method) {}
+    private record Target(Object instance, HandlerMethod method, NamedMethod declared) {
+
+        Outcome handle(Event event, @Nullable Connection tx) throws Exception {
+            return declared.requiresNew()
+                    ? JoiningAttributeSource.join(declared.handler().method(), () -> method.handle(instance, event, tx))
+                    : method.handle(instance, event, tx);
+        }
+    }
 
     private NamedHandler(List<NamedMethod> methods) {
         this.methods = methods;
@@ -89,6 +97,9 @@ final class NamedHandler implements Projection, TransactionalProjection<Connecti
                         "",
                         unused -> parallel.retryOn(Throwable.class).noRetryOn(permanent))
                 .filter(routes.filter(""));
+        if (methods.stream().anyMatch(NamedMethod::requiresNew)) {
+            child = child.transactionPerEvent();
+        }
         return isTransactional() ? child.transactional(this) : child.projection(this);
     }
 
@@ -152,9 +163,12 @@ final class NamedHandler implements Projection, TransactionalProjection<Connecti
             known = new HashMap<>();
             for (NamedMethod method : methods) {
                 Object instance = method.bean().instance();
+                if (method.requiresNew()) {
+                    method.prepareToJoin();
+                }
                 HandlerMethod invocable = method.handler().invocableOn(method.bean(), instance);
                 for (var payload : method.payloads().entrySet()) {
-                    known.put(payload.getKey(), new Target(instance, invocable.decodingTo(payload.getValue())));
+                    known.put(payload.getKey(), new Target(instance, invocable.decodingTo(payload.getValue()), method));
                 }
             }
             targets = known;
@@ -177,6 +191,6 @@ final class NamedHandler implements Projection, TransactionalProjection<Connecti
         Target target = targets().get(event.type());
         return target == null
                 ? Outcome.skip("no @FanoutHandler method handles the type " + event.type())
-                : target.method().handle(target.instance(), event, tx);
+                : target.handle(event, tx);
     }
 }

@@ -4,6 +4,8 @@ package dev.fanout.spring.boot.internal.handlers;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.internal.handlers.HandlerMethod.Role;
+import dev.fanout.spring.boot.internal.transaction.JoiningAttributeSource;
+import dev.fanout.spring.boot.internal.transaction.TransactionManagers;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Map;
@@ -11,11 +13,14 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.EmbeddedValueResolver;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
+import org.springframework.transaction.interceptor.TransactionAttribute;
 
 /**
  * A {@link FanoutHandler} method whose signature and transaction attributes have been checked.
@@ -28,6 +33,7 @@ record NamedMethod(
         HandlerMethod handler,
         FanoutHandler annotation,
         boolean transactional,
+        @Nullable TransactionAttribute transaction,
         Map<String, Class<?>> payloads,
         Set<String> entities) {
 
@@ -42,7 +48,10 @@ record NamedMethod(
             throw bean.refused(
                     method, "it is also an event listener, so it would run twice; remove the listener's annotation");
         }
-        boolean transactional = isTransactional(bean, method);
+        AnnotationTransactionAttributeSource source = new AnnotationTransactionAttributeSource(false);
+        source.setEmbeddedValueResolver(new EmbeddedValueResolver(bean.factory()));
+        TransactionAttribute transaction = source.getTransactionAttribute(method, bean.type());
+        boolean transactional = isTransactional(bean, method, transaction);
         HandlerMethod handler =
                 HandlerMethod.onEvent(bean, bean.type(), method, transactional ? Role.TRANSACTIONAL : Role.PROJECTION);
         Class<?> parameter = handler.payloadClass();
@@ -71,23 +80,16 @@ record NamedMethod(
         }
         FanoutHandler annotation =
                 Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(method, FanoutHandler.class));
-        return new NamedMethod(bean, handler, annotation, transactional, payloads, entities);
+        return new NamedMethod(bean, handler, annotation, transactional, transaction, payloads, entities);
     }
 
     /** A read-only transaction has no effect to commit with the position, so the bean's proxy opens it as usual. */
-    private static boolean isTransactional(HandlerBean bean, Method method) {
-        TransactionDefinition definition =
-                new AnnotationTransactionAttributeSource(false).getTransactionAttribute(method, bean.type());
+    private static boolean isTransactional(
+            HandlerBean bean, Method method, @Nullable TransactionDefinition definition) {
         if (definition == null || definition.isReadOnly()) {
             return false;
         }
         int propagation = definition.getPropagationBehavior();
-        if (propagation == TransactionDefinition.PROPAGATION_REQUIRES_NEW) {
-            throw bean.refused(
-                    method,
-                    "with REQUIRES_NEW, its writes would commit without the handler's position and could repeat;"
-                            + " use a plain @Transactional");
-        }
         if (definition.getIsolationLevel() > TransactionDefinition.ISOLATION_READ_COMMITTED) {
             throw bean.refused(
                     method,
@@ -95,8 +97,29 @@ record NamedMethod(
                             + " transaction to another bean that the handler calls at least once");
         }
         return propagation == TransactionDefinition.PROPAGATION_REQUIRED
+                || propagation == TransactionDefinition.PROPAGATION_REQUIRES_NEW
                 || propagation == TransactionDefinition.PROPAGATION_MANDATORY
                 || propagation == TransactionDefinition.PROPAGATION_NESTED;
+    }
+
+    boolean requiresNew() {
+        return transactional
+                && transaction != null
+                && transaction.getPropagationBehavior() == TransactionDefinition.PROPAGATION_REQUIRES_NEW;
+    }
+
+    /** Lets the proxy of a {@code REQUIRES_NEW} method join the delivery's transaction. */
+    void prepareToJoin() {
+        String qualifier =
+                Objects.requireNonNullElse(Objects.requireNonNull(transaction).getQualifier(), "");
+        if (!TransactionManagers.runsDeliveries(bean.factory(), qualifier)) {
+            throw bean.refused(
+                    handler.method(),
+                    "its transaction manager does not store the handler's position, so its writes could repeat; name"
+                            + " the manager of fanout's DataSource, or move the transaction to another bean that the"
+                            + " handler calls at least once");
+        }
+        JoiningAttributeSource.install(bean.factory());
     }
 
     String name() {
@@ -108,6 +131,7 @@ record NamedMethod(
         return bean.name().equals(other.bean.name())
                 && annotation.equals(other.annotation)
                 && transactional == other.transactional
+                && requiresNew() == other.requiresNew()
                 && payloads.equals(other.payloads);
     }
 

@@ -7,6 +7,7 @@ import java.sql.Connection;
 import java.util.List;
 import java.util.Objects;
 import org.hibernate.SessionFactory;
+import org.hibernate.engine.spi.SessionImplementor;
 import org.springframework.orm.jpa.EntityManagerFactoryUtils;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.orm.jpa.JpaTransactionManager;
@@ -34,6 +35,16 @@ record HibernateBinder(JpaTransactionManager manager) implements ConnectionBinde
             throw e;
         }
         return new BoundSession(factory, session);
+    }
+
+    /** Limits Hibernate's own statements, such as those of a flush, if the resource holds a session. */
+    static void applyTimeout(Object resource, int seconds) {
+        if (resource instanceof EntityManagerHolder holder) {
+            holder.getEntityManager()
+                    .unwrap(SessionImplementor.class)
+                    .getJdbcCoordinator()
+                    .setTransactionTimeOut(seconds);
+        }
     }
 
     private static final class BoundSession implements Binding {

@@ -3,6 +3,7 @@ package dev.fanout.spring.boot.internal.transaction;
 
 import dev.fanout.DeliveryContext;
 import dev.fanout.StartRefusedException;
+import dev.fanout.spring.boot.internal.DataSourceSelection;
 import dev.fanout.spring.boot.internal.DataSourceTargets;
 import jakarta.persistence.EntityManagerFactory;
 import java.util.LinkedHashMap;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
@@ -137,6 +139,21 @@ public final class TransactionManagers {
                     + ". Mark one as @Primary");
         }
         return target(matching.values().iterator().next());
+    }
+
+    /**
+     * Checks which manager a {@code @Transactional} annotation selects.
+     *
+     * @param beans the application's beans
+     * @param qualifier the annotation's qualifier, or empty for the default manager
+     * @return whether that manager runs the deliveries
+     */
+    public static boolean runsDeliveries(ListableBeanFactory beans, String qualifier) {
+        TransactionManagers managers = new TransactionManagers(beans, DataSourceSelection.select(beans), List.of());
+        Object selected = qualifier.isEmpty()
+                ? managers.defaultManager()
+                : target(BeanFactoryAnnotationUtils.qualifiedBeanOfType(beans, TransactionManager.class, qualifier));
+        return managers.select().equals(selected);
     }
 
     /** Returns the manager that an unqualified {@code @Transactional} uses. */

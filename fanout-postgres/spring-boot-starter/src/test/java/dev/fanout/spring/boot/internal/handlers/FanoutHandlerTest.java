@@ -49,7 +49,6 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Isolation;
-import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -372,12 +371,6 @@ class FanoutHandlerTest {
         assertThat(streams()).containsExactly("orders {order}");
     }
 
-    static class NewTransaction {
-        @FanoutHandler("x")
-        @Transactional(propagation = Propagation.REQUIRES_NEW)
-        void on(Placed order) {}
-    }
-
     static class StrictIsolation {
         @FanoutHandler("x")
         @Transactional(isolation = Isolation.SERIALIZABLE)
@@ -437,7 +430,6 @@ class FanoutHandlerTest {
     @Test
     void a_handler_that_cannot_keep_its_promise_fails_the_start() {
         Map.of(
-                        NewTransaction.class, "use a plain @Transactional",
                         StrictIsolation.class, "runs at READ COMMITTED",
                         AlsoListener.class, "would run twice",
                         NoEvent.class, "add @FanoutEvent to that class",
