@@ -77,6 +77,7 @@ import dev.fanout.spi.internal.LogProbes;
 import dev.fanout.spi.internal.NodeVersions;
 import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.PendingChanges;
+import dev.fanout.spi.internal.PoolUsage;
 import dev.fanout.spi.internal.RateLimitRecords;
 import dev.fanout.spi.internal.ScheduledRetries;
 import dev.fanout.spi.internal.SelectiveClaims;
@@ -194,6 +195,9 @@ public final class PostgresStore implements Store<Connection> {
         extensions.register(SharedPolls.class, leases);
         extensions.register(TableSizes.class, distances);
         extensions.register(Timers.class, new PostgresTimers(storeContext, appends));
+        if (ownPool == null) {
+            DirectConnections.usageOf(settings.pool).ifPresent(usage -> extensions.register(PoolUsage.class, usage));
+        }
     }
 
     /**

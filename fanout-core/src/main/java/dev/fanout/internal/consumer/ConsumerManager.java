@@ -259,6 +259,8 @@ public final class ConsumerManager {
                     reporter,
                     itemLeases,
                     meter::add,
+                    handlerTimes.poolLimiter(),
+                    queue,
                     ConsumerManager.this::died,
                     signal);
             this.workerRunner = new WorkerRunner(platform, consumerWorker, databaseOutageTracker);

@@ -13,6 +13,7 @@ import dev.fanout.internal.failure.FailureVerdict;
 import dev.fanout.internal.failure.ItemFailures;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.internal.runtime.PoolLimiter;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.Claims.Claim;
 import dev.fanout.spi.Claims.Line;
@@ -107,6 +108,8 @@ final class ConsumerWorker implements Worker {
             HandlerOutageReporter starvation,
             ItemLeases itemLeases,
             LongConsumer callTimes,
+            PoolLimiter poolLimiter,
+            String queue,
             BiConsumer<ClaimedItem, Outcome> died,
             Runnable signal) {
         this.name = name;
@@ -118,8 +121,15 @@ final class ConsumerWorker implements Worker {
         this.failures = failures;
         this.died = died;
         this.attempts = settings.attempts();
-        this.itemDispatcher =
-                new ItemDispatcher(platform, spec, settings, failures, itemLeases::isOwn, callTimes, signal);
+        this.itemDispatcher = new ItemDispatcher(
+                platform,
+                spec,
+                settings,
+                failures,
+                itemLeases::isOwn,
+                callTimes,
+                poolLimiter.caller(queue, signal),
+                signal);
         this.starvation = starvation;
         this.poll = settings.pollInterval();
         this.idleBackoff = new Backoff(platform, Duration.ofMillis(10), poll);
@@ -146,6 +156,7 @@ final class ConsumerWorker implements Worker {
 
     @Override
     public NextStep step() {
+        itemDispatcher.resume();
         if (stopping || itemDispatcher.stallsIn() <= 0) {
             itemDispatcher.releaseWaiting();
         }

@@ -11,6 +11,7 @@ import dev.fanout.internal.failure.CallBudget.Evidence;
 import dev.fanout.internal.failure.CallBudget.Turn;
 import dev.fanout.internal.failure.FailureVerdict;
 import dev.fanout.internal.failure.ItemFailures;
+import dev.fanout.internal.runtime.PoolLimiter;
 import dev.fanout.spi.Claims.Claim;
 import dev.fanout.spi.Claims.Line;
 import dev.fanout.spi.Platform;
@@ -58,6 +59,7 @@ final class ItemDispatcher {
     private final int concurrency;
     private final Predicate<Item> isOwn;
     private final LongConsumer callTimes;
+    private final PoolLimiter.Caller pool;
     private final Runnable done;
     private final Deque<List<ClaimedItem>> waiting = new ArrayDeque<>();
     private final Deque<List<ClaimedItem>> prioritized = new ArrayDeque<>();
@@ -70,6 +72,7 @@ final class ItemDispatcher {
     private List<Handled> handled = new ArrayList<>();
     private int working;
     private boolean ending;
+    private volatile boolean gaveWay;
     private @Nullable String noisyTenant;
     private boolean lastWasPrioritized;
     private long lastBegun;
@@ -92,6 +95,7 @@ final class ItemDispatcher {
             ItemFailures failures,
             Predicate<Item> isOwn,
             LongConsumer callTimes,
+            PoolLimiter.Caller pool,
             Runnable done) {
         this.platform = platform;
         this.handler = spec.handler();
@@ -100,6 +104,7 @@ final class ItemDispatcher {
         this.failures = failures;
         this.isOwn = isOwn;
         this.callTimes = callTimes;
+        this.pool = pool;
         this.done = done;
     }
 
@@ -134,6 +139,13 @@ final class ItemDispatcher {
                 requeued.add(claimed.claim());
             }
         }));
+    }
+
+    /** Restarts the threads that the {@link PoolLimiter} has refused, once it is their turn. */
+    void resume() {
+        if (gaveWay && !pool.isWaiting()) {
+            start(() -> gaveWay = false);
+        }
     }
 
     private void start(Runnable enqueue) {
@@ -184,15 +196,20 @@ final class ItemDispatcher {
             if (isProbing()) {
                 done.run(); // probes are claimed one by one, and the next need not wait for this one
             }
-            handle(task.chain(), task.turn());
+            try {
+                handle(task.chain(), task.turn());
+            } finally {
+                pool.release();
+            }
         }
-        if (hasRetried || isSlow()) {
+        if (hasRetried || gaveWay || isSlow()) {
             done.run(); // retries, and the items of a slow consumer, are claimed only when a thread is free
         }
     }
 
     private synchronized @Nullable Task next() {
-        if (isIdle()) {
+        if (isIdle() || !pool.tryAcquire()) {
+            gaveWay |= !isIdle();
             working--;
             return null;
         }
@@ -272,7 +289,7 @@ final class ItemDispatcher {
     }
 
     private synchronized boolean yieldToOthers(List<ClaimedItem> rest) {
-        boolean gives = !prioritized.isEmpty() && isOfNoisyTenant(rest);
+        boolean gives = pool.isLimited() || (!prioritized.isEmpty() && isOfNoisyTenant(rest));
         if (gives) {
             waiting.addFirst(rest);
             lastWasPrioritized = false;
@@ -281,12 +298,14 @@ final class ItemDispatcher {
     }
 
     private Outcome handle(ClaimedItem item) {
+        Runnable stopWatching = pool.watch();
         try {
             return Objects.requireNonNull(handler.handle(item), "the handler returned null");
         } catch (Throwable failure) {
             // Even an Error is only an outcome: the consumer continues.
             return Outcome.failed(failure);
         } finally {
+            stopWatching.run();
             // Clear the flag: the engine owns this thread and stops it by other means.
             Thread.interrupted();
         }
@@ -348,7 +367,9 @@ final class ItemDispatcher {
      * wait.
      */
     synchronized long stallsIn() {
-        return isIdle() ? Long.MAX_VALUE : lastBegun + LONG_CALL - platform.nanoTime();
+        // Releasing the few items that wait for the pool would only claim them again.
+        boolean keeps = pool.isLimited() && waiting.size() + prioritized.size() <= concurrency;
+        return isIdle() || keeps ? Long.MAX_VALUE : lastBegun + LONG_CALL - platform.nanoTime();
     }
 
     /** Returns how many of the wanted items to claim now. */
@@ -363,9 +384,9 @@ final class ItemDispatcher {
         return lastCallNanos >= LONG_CALL || (isFull() && platform.nanoTime() - lastBegun >= LONG_CALL);
     }
 
-    /** Returns whether all handler threads are busy. */
+    /** Returns whether all handler threads are busy, or must wait for the pool. */
     synchronized boolean isFull() {
-        return working == concurrency;
+        return working == concurrency || pool.isWaiting();
     }
 
     private boolean isIdle() {

@@ -12,6 +12,7 @@ import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.internal.dispatch.Window;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.internal.runtime.PoolLimiter;
 import dev.fanout.internal.runtime.WorkerHandle;
 import dev.fanout.internal.topology.LazyGenerationProjection;
 import dev.fanout.spi.internal.BatchMethod;
@@ -48,6 +49,7 @@ final class CallRunner<T> {
     private final CursorCheckpointer<T> checkpointer;
     private final CheckpointScheduler scheduler;
     private final CursorThrottle throttle;
+    private final PoolLimiter.Caller pool;
     private final WorkerHandle handle;
     private final BooleanSupplier isCurrent;
     private final AtomicInteger activeThreads = new AtomicInteger();
@@ -69,6 +71,7 @@ final class CallRunner<T> {
             CursorCheckpointer<T> checkpointer,
             CheckpointScheduler scheduler,
             CursorThrottle throttle,
+            PoolLimiter.Caller pool,
             WorkerHandle handle,
             BooleanSupplier isCurrent) {
         this.delivery = delivery;
@@ -78,6 +81,7 @@ final class CallRunner<T> {
         this.checkpointer = checkpointer;
         this.scheduler = scheduler;
         this.throttle = throttle;
+        this.pool = pool;
         this.handle = handle;
         this.isCurrent = isCurrent;
     }
@@ -95,7 +99,11 @@ final class CallRunner<T> {
         int permits = throttle.acquire(wait > 0 ? 0 : wanted);
         dispatcher.permit(permits);
         if (wait > 0 || permits == 0) {
+            pool.withdraw();
             return wait > 0 ? new NextStep(wait, true) : throttle.nextStep();
+        }
+        if (pool.isWaiting()) {
+            return new NextStep(throttle.nextStep().nanos(), true);
         }
         if (takesBatches == null) {
             takesBatches = askTakesBatches();
@@ -127,9 +135,17 @@ final class CallRunner<T> {
     }
 
     private @Nullable Call take(boolean isShared) {
-        return isCurrent.getAsBoolean() && storeFailure.get() == null && delivery.slice.mayStart()
-                ? dispatcher.take(Boolean.FALSE.equals(takesBatches), isShared)
-                : null;
+        if (!isCurrent.getAsBoolean()
+                || storeFailure.get() != null
+                || !delivery.slice.mayStart()
+                || !pool.tryAcquire()) {
+            return null;
+        }
+        Call call = dispatcher.take(Boolean.FALSE.equals(takesBatches), isShared);
+        if (call == null) {
+            pool.release();
+        }
+        return call;
     }
 
     private NextStep callHere() throws Exception {
@@ -206,6 +222,7 @@ final class CallRunner<T> {
 
     /** Returns whether the call has not failed. */
     private boolean complete(Call call, DeliveryResult result) {
+        pool.release();
         Slot first = call.slots().get(0);
         int retries = first.retries()
                 + Math.max(0, delivery.retryTracker.attempts(first.record().entityNo()) - 1);
@@ -233,8 +250,15 @@ final class CallRunner<T> {
         if (filterFailure != null) {
             return new DeliveryResult(List.of(filterFailure), false);
         }
-        return delivery.batchDelivery.deliver(new CallBatch(
-                call, delivery.slice.next(nanos), Boolean.FALSE.equals(takesBatches), delivery, checkpointer));
+        // Filling a queue or a child stream is the engine's own work.
+        ChildSpec<T> spec = delivery.childRuntime.spec();
+        Runnable stopWatching = spec.projection() == null && spec.transactional() == null ? () -> {} : pool.watch();
+        try {
+            return delivery.batchDelivery.deliver(new CallBatch(
+                    call, delivery.slice.next(nanos), Boolean.FALSE.equals(takesBatches), delivery, checkpointer));
+        } finally {
+            stopWatching.run();
+        }
     }
 
     /** Returns when the calls since the last invocation may be checkpointed. */
@@ -248,6 +272,8 @@ final class CallRunner<T> {
         if (isBacklog) {
             return Timing.BACKGROUND;
         }
-        return dispatcher.nextCallIn() == 0 && !throttle.isWaiting() ? Timing.DEFERRED : Timing.DEFERRABLE;
+        return dispatcher.nextCallIn() == 0 && !throttle.isWaiting() && !pool.isWaiting()
+                ? Timing.DEFERRED
+                : Timing.DEFERRABLE;
     }
 }

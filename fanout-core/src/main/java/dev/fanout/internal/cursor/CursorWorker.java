@@ -12,6 +12,7 @@ import dev.fanout.internal.log.PartitionReader;
 import dev.fanout.internal.log.PendingCacheInvalidation;
 import dev.fanout.internal.runtime.DeferredEventException;
 import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.internal.runtime.PoolLimiter;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerHandle;
@@ -94,7 +95,9 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         this.reader = new WindowReader(delivery, partitionReader, checkpointer, pacer);
         this.redelivery = new ParkedRedelivery(delivery);
         this.throttle = new CursorThrottle(context.rateLimiter(), delivery);
-        this.runner = new CallRunner<>(delivery, reader, checkpointer, scheduler, throttle, handle, this::isCurrent);
+        PoolLimiter.Caller pool = context.handlerTimes().poolLimiter().caller(attachment.child(), handle::signal);
+        this.runner =
+                new CallRunner<>(delivery, reader, checkpointer, scheduler, throttle, pool, handle, this::isCurrent);
         this.failures = new CursorFailures(delivery, reader, redelivery, checkpointer, pacer);
         this.seenErasures = context.erasures().get();
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.lag;
 
+import dev.fanout.internal.runtime.PoolLimiter;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,6 +11,16 @@ import java.util.concurrent.atomic.LongAdder;
 public final class HandlerTimes {
 
     private final Map<Source, Meter> meters = new LinkedHashMap<>();
+    private final PoolLimiter poolLimiter;
+
+    public HandlerTimes(PoolLimiter poolLimiter) {
+        this.poolLimiter = poolLimiter;
+    }
+
+    /** Returns the limiter that admits the handlers' calls, and adds up how long they wait. */
+    public PoolLimiter poolLimiter() {
+        return poolLimiter;
+    }
 
     /**
      * A partition of a projection, or a consumer of a queue.

@@ -11,6 +11,7 @@ import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.ratelimit.ThrottledChildren;
 import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.internal.runtime.PoolLimiter;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.Cursors.Counts;
@@ -21,6 +22,7 @@ import dev.fanout.spi.Distances.Reading;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.PoolUsage;
 import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.HashMap;
@@ -67,7 +69,7 @@ public final class LagMonitor implements Worker {
     private final PartitionFailureBuffer failureBuffer;
     private final UnownedChildFinder hosts;
     private final HandlerOutageStatusStore handlerOutageStatusStore;
-    private final HandlerTimes handlerTimes = new HandlerTimes();
+    private final HandlerTimes handlerTimes;
     private final SlowHandlerReporter slowHandlerReporter;
     private final Duration leaseLength;
     private final Map<String, LagTrendClassifier> trends = new HashMap<>();
@@ -103,6 +105,8 @@ public final class LagMonitor implements Worker {
             HandlerOutageStatusStore handlerOutageStatusStore) {
         this.handlerOutageStatusStore = handlerOutageStatusStore;
         this.failureBuffer = new PartitionFailureBuffer(warnings);
+        this.handlerTimes = new HandlerTimes(
+                new PoolLimiter(store.extension(PoolUsage.class).orElse(null), platform));
         this.slowHandlerReporter = new SlowHandlerReporter(store, layout, handlerTimes, limits.late());
         this.leaseLength = settings.leaseLength();
         this.hosts = new UnownedChildFinder(leaseLength);

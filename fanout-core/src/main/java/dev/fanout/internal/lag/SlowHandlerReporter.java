@@ -55,10 +55,20 @@ public final class SlowHandlerReporter {
     private Map<Meter, Sample> samples = Map.of();
 
     /** Totals at one time, or their growth over a period. {@code done} counts log records, or a consumer's items. */
-    private record Sample(long time, long calls, long nanos, long done) {
+    private record Sample(long time, long calls, long nanos, long done, long waited) {
 
         Sample minus(Sample earlier) {
-            return new Sample(time - earlier.time, calls - earlier.calls, nanos - earlier.nanos, done - earlier.done);
+            return new Sample(
+                    time - earlier.time,
+                    calls - earlier.calls,
+                    nanos - earlier.nanos,
+                    done - earlier.done,
+                    waited - earlier.waited);
+        }
+
+        /** Returns whether calls waited for room in the connection pool for most of the period. */
+        boolean gaveWay() {
+            return 2 * waited > time;
         }
 
         /** Returns the average number of calls that ran at a time. */
@@ -98,13 +108,18 @@ public final class SlowHandlerReporter {
                             .findFirst()
                             .orElse(null);
             long calls = meter.calls.sum();
-            Sample current = new Sample(now, calls, meter.nanos.sum(), own == null ? calls : own.position());
+            Sample current = new Sample(
+                    now,
+                    calls,
+                    meter.nanos.sum(),
+                    own == null ? calls : own.position(),
+                    times.poolLimiter().waitedNanos(source.child()));
             Sample earlier = samples.getOrDefault(meter, current);
             Sample period = current.minus(earlier);
             boolean complete = period.calls() > 0 && period.done() > 0;
             boolean idle = own != null && own.lag().events() == 0;
             next.put(meter, complete || idle || period.done() < 0 ? current : earlier);
-            if (complete && period.running() > 0.5) {
+            if (complete && (period.running() > 0.5 || period.gaveWay())) {
                 if (consumer) {
                     reports.put(source.child(), () -> reportConsumer(source, period));
                 } else if (own != null && own.lag().age().compareTo(reportAfter) > 0) {
@@ -223,6 +238,11 @@ public final class SlowHandlerReporter {
         String cause = PREFIX + format(perCall < 10_000_000 ? "%.2f" : "%.0f", perCall / 1e6)
                 + " ms per call, and runs " + running(source, period) + " at a time"
                 + (source.kind() == Kind.CONSUMER ? " per consumer" : " per partition");
+        if (period.gaveWay()) {
+            cause += ", but gives way to requests because the connection pool is full";
+            remedy =
+                    "Raise the pool's maximumPoolSize, or hold connections for less time. More threads or partitions would not help.";
+        }
         store.distances()
                 .report(
                         ProblemKind.LATE.problem(source.child(), cause, remedy),

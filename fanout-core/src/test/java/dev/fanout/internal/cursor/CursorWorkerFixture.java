@@ -15,6 +15,7 @@ import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.log.RecordSourceKind;
 import dev.fanout.internal.runtime.LeaseGuard;
+import dev.fanout.internal.runtime.PoolLimiter;
 import dev.fanout.internal.runtime.TestPlatform;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.runtime.WorkerHandle;
@@ -80,7 +81,7 @@ final class CursorWorkerFixture implements LeaseGuard, RetryScheduler {
                         platform,
                         new AtomicLong(),
                         null,
-                        new HandlerTimes(),
+                        new HandlerTimes(new PoolLimiter(null, platform)),
                         this),
                 new WorkerHandle() {
                     @Override

@@ -3,6 +3,7 @@ package dev.fanout.postgres.internal.jdbc;
 
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.pool.HikariPool;
+import dev.fanout.spi.internal.PoolUsage;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -154,6 +155,12 @@ public final class DirectConnections {
     public static OptionalInt sizeOf(DataSource pool) {
         HikariDataSource hikari = unwrap(pool);
         return hikari == null ? OptionalInt.empty() : OptionalInt.of(hikari.getMaximumPoolSize());
+    }
+
+    /** Returns an observer of a possibly wrapped pool, or empty if it is not HikariCP. */
+    public static Optional<PoolUsage> usageOf(DataSource pool) {
+        HikariDataSource hikari = unwrap(pool);
+        return hikari == null ? Optional.empty() : Optional.of(new HikariPoolUsage(hikari));
     }
 
     private static @Nullable HikariDataSource unwrap(DataSource pool) {
