@@ -152,6 +152,11 @@ final class ItemDispatcher {
         int more;
         synchronized (this) {
             enqueue.run();
+            if (pool.isWaiting()) {
+                // Another thread would be refused too, and signal the worker in an endless loop.
+                gaveWay = true;
+                return;
+            }
             more = Math.min(concurrency - working, waiting.size() + prioritized.size() + retries.size());
             working += more;
             lastBegun = more > 0 ? platform.nanoTime() : lastBegun;
@@ -374,7 +379,7 @@ final class ItemDispatcher {
 
     /** Returns how many of the wanted items to claim now. */
     synchronized int capacity(int wanted) {
-        if (!waiting.isEmpty() || !prioritized.isEmpty()) {
+        if (!waiting.isEmpty() || !prioritized.isEmpty() || pool.isWaiting()) {
             return 0;
         }
         return isSlow() ? concurrency - working : wanted;

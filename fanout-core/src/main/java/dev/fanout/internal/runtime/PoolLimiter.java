@@ -53,6 +53,9 @@ public final class PoolLimiter {
         int callsSinceBorrow = REMEMBERED_CALLS;
         long waitedNanos;
 
+        /** Until this sample, no other handler gets the place of its last call, because the next is always admitted. */
+        long keptUntil;
+
         boolean borrows() {
             return callsSinceBorrow < REMEMBERED_CALLS;
         }
@@ -111,7 +114,10 @@ public final class PoolLimiter {
         }
 
         public void release() {
-            update(() -> handler.calls--);
+            update(() -> {
+                handler.calls--;
+                handler.keptUntil = samples + SAMPLES_PER_ROUND / 5;
+            });
         }
 
         /** Passes on the turn of a caller that has nothing to call. */
@@ -145,7 +151,7 @@ public final class PoolLimiter {
 
         public boolean isLimited() {
             synchronized (PoolLimiter.this) {
-                return limit != UNLIMITED && handler.borrows();
+                return (limit != UNLIMITED && handler.borrows()) || waiting.contains(this);
             }
         }
     }
@@ -170,7 +176,7 @@ public final class PoolLimiter {
     private int borrowingCalls() {
         return handlers.values().stream()
                 .filter(Handler::borrows)
-                .mapToInt(handler -> handler.calls)
+                .mapToInt(handler -> Math.max(handler.calls, samples < handler.keptUntil ? 1 : 0))
                 .sum();
     }
 
