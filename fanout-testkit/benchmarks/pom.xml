@@ -70,6 +70,7 @@
         <bench.form>quick</bench.form>
         <bench.only>all</bench.only>
         <bench.audit.sizes/>
+        <bench.baseline/>
         <bench.consumers.counts/>
         <bench.consumers.parts/>
         <bench.consumers.contenders/>
@@ -113,6 +114,7 @@
                 <argument>-Dorg.slf4j.simpleLogger.log.org.axonframework.eventhandling=error</argument>
                 <argument>-Dbench.peers=${bench.peers}</argument>
                 <argument>-Dbench.audit.sizes=${bench.audit.sizes}</argument>
+                <argument>-Dbench.baseline=${bench.baseline}</argument>
                 <argument>-Dbench.consumers.counts=${bench.consumers.counts}</argument>
                 <argument>-Dbench.consumers.parts=${bench.consumers.parts}</argument>
                 <argument>-Dbench.consumers.contenders=${bench.consumers.contenders}</argument>

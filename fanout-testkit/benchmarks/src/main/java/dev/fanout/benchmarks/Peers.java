@@ -45,6 +45,11 @@ final class Peers {
         return Optional.of(load("AnnotationContender", Contender.class));
     }
 
+    /** Returns the group {@code transactions}, if Modulith is on the class path. */
+    static Optional<Figure> transactions() {
+        return annotation().map(present -> load("TransactionsFigure", Figure.class));
+    }
+
     /** Returns the group {@code sinks}, if its profile has put it and the sinks on the class path. */
     static Optional<Figure> sinks() {
         if (Peers.class.getResource("/dev/fanout/kafka/KafkaSink.class") == null) {

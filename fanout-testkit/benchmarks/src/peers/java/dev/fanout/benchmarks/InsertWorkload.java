@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.benchmarks;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/** A connection pool and a table that gets one row per event. Times a backlog from its first insert to its last. */
+final class InsertWorkload implements AutoCloseable {
+
+    private static final int POOL_SIZE = 20;
+    private static final int SMALLEST_BACKLOG = 100;
+    private static final String INSERT = Sql.named("transactions-insert-effect");
+
+    /** Causes one insert for each event number from {@code from} up to, but excluding, {@code to}. */
+    interface Source {
+        void submit(long from, long to);
+    }
+
+    private record Sample(long nanos, long roundTrips) {}
+
+    private final HikariDataSource pool = new HikariDataSource();
+    private final JdbcTemplate jdbc = new JdbcTemplate(pool);
+    private final LongSupplier roundTrips;
+    private final AtomicLong inserts = new AtomicLong();
+    private final Map<Source, Double> lastRates = new LinkedHashMap<>();
+    private volatile long from;
+    private volatile long to;
+    private volatile Sample first = new Sample(0, 0);
+    private volatile Sample last = first;
+
+    InsertWorkload(String url, LongSupplier roundTrips) {
+        this.roundTrips = roundTrips;
+        pool.setJdbcUrl(url);
+        pool.setMaximumPoolSize(POOL_SIZE);
+    }
+
+    HikariDataSource pool() {
+        return pool;
+    }
+
+    /** Inserts in the current Spring transaction. */
+    void insert(long event) {
+        jdbc.update(INSERT, event);
+        count();
+    }
+
+    void insert(Connection connection, long event) throws SQLException {
+        try (PreparedStatement insert = connection.prepareStatement(INSERT)) {
+            insert.setLong(1, event);
+            insert.executeUpdate();
+        }
+        count();
+    }
+
+    private void count() {
+        long count = inserts.incrementAndGet();
+        if (count == from + 1) {
+            first = new Sample(System.nanoTime(), roundTrips.getAsLong());
+        } else if (count == to) {
+            last = new Sample(System.nanoTime(), roundTrips.getAsLong());
+        }
+    }
+
+    /** Returns events per second, for a backlog that lasts for the window at the source's previous rate. */
+    double rate(Duration window, Source source) {
+        long events =
+                Math.max(SMALLEST_BACKLOG, Math.round(lastRates.getOrDefault(source, 0.0) * window.toMillis() / 1000));
+        run(events, source);
+        double rate = (events - 1) * 1e9 / (last.nanos - first.nanos);
+        lastRates.put(source, rate);
+        return rate;
+    }
+
+    /** Returns the round trips per event of the last backlog, on all connections, without the insert. */
+    double addedRoundTrips() {
+        return (double) (last.roundTrips - first.roundTrips) / (to - from - 1) - 1;
+    }
+
+    /** Submits events, and waits until their rows are committed. */
+    void run(long events, Source source) {
+        from = to;
+        to = from + events;
+        source.submit(from, to);
+        Bench.await("the inserts", inserts::get, to);
+        String count = Sql.named("transactions-count-effects");
+        Bench.await("the commits", () -> jdbc.queryForObject(count, Long.class, from), events);
+        if (inserts.get() != to) {
+            throw new IllegalStateException((inserts.get() - to) + " inserts were repeated");
+        }
+    }
+
+    @Override
+    public void close() {
+        pool.close();
+    }
+}

@@ -1,0 +1,6 @@
+-- Creates the application's tables, and the lease and the gates of the hand-written transaction.
+create table effect (event bigint primary key);
+create table request (first_event bigint primary key);
+create table hand_lease (id int primary key, token bigint not null);
+insert into hand_lease values (1, 1);
+create table hand_gate (event bigint primary key)

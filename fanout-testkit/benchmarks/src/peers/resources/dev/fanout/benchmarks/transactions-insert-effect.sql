@@ -1,0 +1,2 @@
+-- The work of a handler.
+insert into effect values (?)

@@ -1,0 +1,2 @@
+-- The work of a request.
+insert into request values (?)
