@@ -79,6 +79,13 @@ final class LateCallChecker {
         return ((List<?>) list).stream().map(type::cast);
     }
 
+    /** Checks the commit of a transactional call, which may have outlasted its lease. */
+    void committed(SlowHandlerNode node, Lease lease) {
+        if (owners.get(lease.resource()) != node) {
+            violations.violated(Invariant.FENCE, node + " committed after it had lost " + lease);
+        }
+    }
+
     /** Returns the partition of an event. A consumer's items count as one partition. */
     int partition(SlowHandlerNode node, Event event) {
         if (setup.isQueue()) {

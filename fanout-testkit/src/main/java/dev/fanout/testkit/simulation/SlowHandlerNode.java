@@ -141,6 +141,9 @@ final class SlowHandlerNode {
                 if (losesHeartbeats && HEARTBEATS.contains(method.getName())) {
                     throw new StoreUnavailableException("the simulated heartbeat was lost", null);
                 }
+                if (method.getParameterCount() == 2 && arguments[1] instanceof Cursors.Delivery<?> delivery) {
+                    return deliver((String) arguments[0], delivery);
+                }
                 try {
                     Object result = method.invoke(target, arguments);
                     lateCalls.returned(SlowHandlerNode.this, method.getName(), arguments, result);
@@ -178,8 +181,20 @@ final class SlowHandlerNode {
         }
 
         @Override
+        @SuppressWarnings("unchecked") // a class literal has no type argument
         public Cursors<MemoryTransaction> cursors() {
-            return store.cursors();
+            return observed(Cursors.class, store.cursors());
+        }
+
+        @SuppressWarnings("unchecked")
+        private boolean deliver(String child, Cursors.Delivery<?> delivery) throws Exception {
+            Cursors.Advance[] written = new Cursors.Advance[1];
+            boolean committed = store.cursors()
+                    .advance(child, tx -> written[0] = ((Cursors.Delivery<MemoryTransaction>) delivery).in(tx));
+            if (committed) {
+                lateCalls.committed(SlowHandlerNode.this, written[0].lease());
+            }
+            return committed;
         }
     }
 }

@@ -80,7 +80,8 @@ enum BrokenEngine {
             "the store accepts a transaction per event with a stale lease token",
             "dev.fanout.testkit.memory.MemoryCursors",
             "database.leases.fence(",
-            "if (!GateCommits.isGateCommit(advance)) database.leases.fence("),
+            "if (!GateCommits.isGateCommit(advance)) database.leases.fence(",
+            Invariant.FENCE),
     GATES_NOT_CONFIRMED(
             "the cursor passes an event whose transaction a crash has undone",
             "dev.fanout.testkit.memory.MemoryCursors",
