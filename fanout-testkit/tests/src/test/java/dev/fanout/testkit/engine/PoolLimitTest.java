@@ -112,8 +112,9 @@ class PoolLimitTest extends VirtualScene {
 
         void call() {
             if (caller.tryAcquire()) {
-                caller.watch();
+                Runnable stopWatching = caller.watch();
                 borrow.run();
+                stopWatching.run();
                 calls++;
                 peak = Math.max(peak, ++running);
                 time.schedule(SECOND, () -> {
