@@ -11,12 +11,16 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the concurrent calls of the handlers that borrow from the application's pool, so that requests find a free
- * connection. Every handler may always run one call. Thread-safe, and never blocks.
+ * connection. Every handler may always run one call. Thread-safe.
+ *
+ * <p>Admission never blocks, but many calls can start before any of them borrows. At a full pool, a call's first borrow
+ * therefore waits here, where no request queues behind it. Later borrows pass, because the call may hold a connection.
  *
  * <p>There is no limit until two successive samples show threads waiting at a full pool. The limit then drops by the
  * waiting threads and the spare connections. After each round of samples without a shortage, it rises to the number of
@@ -32,6 +36,10 @@ public final class PoolLimiter {
     /** A handler no longer counts as a borrower after this many calls without a connection. */
     private static final int REMEMBERED_CALLS = 8;
 
+    /** Bounds the wait, because the call may hold a lock that the owner of a connection needs. */
+    private static final Duration MAX_BORROW_WAIT = Duration.ofSeconds(10);
+
+    private final Set<Borrow> delayed = new LinkedHashSet<>();
     private final @Nullable PoolUsage pool;
     private final Platform platform;
     private final Map<String, Handler> handlers = new HashMap<>();
@@ -50,6 +58,9 @@ public final class PoolLimiter {
         /** Running and reserved calls. */
         int calls;
 
+        /** Running calls whose first borrow has passed. */
+        int passed;
+
         int callsSinceBorrow = REMEMBERED_CALLS;
         long waitedNanos;
 
@@ -58,6 +69,13 @@ public final class PoolLimiter {
 
         boolean borrows() {
             return callsSinceBorrow < REMEMBERED_CALLS;
+        }
+    }
+
+    /** The first borrow of one call. */
+    private record Borrow(Handler handler, CompletableFuture<Boolean> turn) {
+        void pass() {
+            handler.passed += turn.complete(true) ? 1 : 0;
         }
     }
 
@@ -133,13 +151,36 @@ public final class PoolLimiter {
             synchronized (PoolLimiter.this) {
                 handler.callsSinceBorrow += handler.borrows() ? 1 : 0;
             }
-            return pool == null ? () -> {} : pool.watch(this::borrowed);
+            if (pool == null) {
+                return () -> {};
+            }
+            Borrow first = new Borrow(handler, new CompletableFuture<>());
+            Runnable stopWatching = pool.watch(() -> beforeBorrow(first));
+            return () -> {
+                stopWatching.run();
+                synchronized (PoolLimiter.this) {
+                    handler.passed -= first.turn().isDone() ? 1 : 0;
+                    passBorrows();
+                }
+            };
         }
 
-        private void borrowed() {
+        private void beforeBorrow(Borrow first) {
             synchronized (PoolLimiter.this) {
                 handler.callsSinceBorrow = 0;
                 scheduleSample();
+                if (first.turn().isDone()) {
+                    return;
+                }
+                delayed.add(first);
+                passBorrows();
+            }
+            if (!first.turn().isDone()) {
+                platform.await(first.turn(), MAX_BORROW_WAIT.toNanos());
+            }
+            synchronized (PoolLimiter.this) {
+                first.pass();
+                delayed.remove(first);
             }
         }
 
@@ -156,6 +197,27 @@ public final class PoolLimiter {
         }
     }
 
+    /** Passes one borrow per handler, and then as many as fit, in FIFO order. */
+    private void passBorrows() {
+        if (pool == null || delayed.isEmpty()) {
+            return;
+        }
+        PoolUsage.State state = pool.state();
+        int free = (limit == UNLIMITED ? state.size() : usable(state)) - state.active() - state.waiting();
+        for (Borrow borrow : delayed) {
+            if (borrow.handler().passed == 0) {
+                borrow.pass();
+            }
+            // The pool does not count a passed borrow until its thread has woken.
+            free -= borrow.turn().isDone() ? 1 : 0;
+        }
+        for (Borrow borrow : delayed) {
+            if (!borrow.turn().isDone() && free-- > 0) {
+                borrow.pass();
+            }
+        }
+    }
+
     private boolean admits(Handler handler) {
         if (pool == null || handler.calls == 0 || !handler.borrows()) {
             return true;
@@ -163,7 +225,7 @@ public final class PoolLimiter {
         PoolUsage.State state = pool.state();
         if (limit == UNLIMITED) {
             // A new backlog starts its calls sooner than two samples can set a limit.
-            return state.active() + state.waiting() <= state.size();
+            return state.active() + state.waiting() + delayed.size() <= state.size();
         }
         return borrowingCalls() < limit && state.active() < usable(state);
     }
@@ -219,20 +281,21 @@ public final class PoolLimiter {
                 .distinct()
                 .forEach(handler -> handler.waitedNanos += SAMPLE_INTERVAL.toNanos());
         int calls = borrowingCalls();
-        adjustLimit(state, calls);
+        adjustLimit(state, calls - delayed.size());
+        passBorrows();
         sampling = false;
-        if (calls > 0 || limit != UNLIMITED || !reserved.isEmpty()) {
+        if (calls > 0 || limit != UNLIMITED || !reserved.isEmpty() || !delayed.isEmpty()) {
             scheduleSample();
         }
     }
 
     private void adjustLimit(PoolUsage.State state, int calls) {
         // Threads also wait while a pool with room opens a connection.
-        boolean exhausted = state.waiting() > 0 && state.active() >= state.size();
+        boolean exhausted = state.waiting() + delayed.size() > 0 && state.active() >= state.size();
         int usable = usable(state);
         round.calls += calls;
         round.connections += state.active();
-        round.callWaited |= !waiting.isEmpty();
+        round.callWaited |= !waiting.isEmpty() || !delayed.isEmpty();
         if (exhausted && wasExhausted) {
             limit = Math.min(limit, calls - state.waiting() - (state.size() - usable));
             round = new Round();

@@ -11,9 +11,11 @@ import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
@@ -83,6 +85,10 @@ class RequestsFirstTest {
         }
 
         private void work() {
+            if (calls.get() == 0) {
+                // Slow work lets all 40 calls start before any of them borrows.
+                LockSupport.parkNanos(Duration.ofMillis(500).toNanos());
+            }
             service.work();
             calls.incrementAndGet();
         }
@@ -100,8 +106,15 @@ class RequestsFirstTest {
                     context.getBean(TransactionTemplate.class)
                             .executeWithoutResult(status ->
                                     IntStream.range(0, 800).forEach(id -> context.publishEvent(new Placed("o" + id))));
-                    // Up to 5 x 8 calls start while the pool has room, and before any handler has borrowed.
-                    await().atMost(TIMEOUT).until(() -> handlers.calls.get() >= 40);
+                    // A request's wait is measured in finished calls, which a slow machine does not increase.
+                    List<Integer> waits = new CopyOnWriteArrayList<>();
+                    await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(20)).until(() -> {
+                        int before = handlers.calls.get();
+                        pool.getConnection().close();
+                        waits.add(handlers.calls.get() - before);
+                        return handlers.calls.get() >= 40;
+                    });
+                    assertThat(Collections.max(waits)).isLessThanOrEqualTo(10);
 
                     List<Integer> active = new CopyOnWriteArrayList<>();
                     List<Integer> mails = new CopyOnWriteArrayList<>();
