@@ -187,6 +187,26 @@ class PublishAtCommitTest {
     }
 
     @Test
+    void the_commit_fails_if_an_sql_savepoint_undoes_an_early_write() {
+        EventAppender appender = context.getBean(EventAppender.class);
+        Append direct = Append.to("product", "undone").event("product.counted", 0);
+        for (boolean writesAgain : List.of(false, true)) {
+            assertThatThrownBy(() -> tx.executeWithoutResult(status -> {
+                        publish("undone", 1);
+                        jdbc.execute("savepoint own");
+                        appender.append(direct);
+                        jdbc.execute("rollback to own");
+                        publish("undone", 2);
+                        if (writesAgain) {
+                            appender.append(direct);
+                        }
+                    }))
+                    .hasMessageContaining("savepoint that was set through JDBC or SQL");
+        }
+        assertThat(notes("undone")).isEmpty();
+    }
+
+    @Test
     void a_suspended_transaction_keeps_its_own_events() {
         tx.executeWithoutResult(status -> {
             publish("suspended", "outer");

@@ -10,12 +10,15 @@ import java.sql.SQLException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.WeakHashMap;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.PriorityOrdered;
 import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.dao.QueryTimeoutException;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.transaction.TransactionException;
@@ -42,6 +45,11 @@ public final class LiveTransaction implements TransactionSynchronization, Priori
     private @Nullable Runnable onCommit;
     private final Map<EventAppender, PendingEvents> pending = new LinkedHashMap<>();
     private boolean deferring;
+
+    /** What {@link #incrementCounter} last returned unless a write was undone, or 0 without an early write. */
+    private int earlyWrites;
+
+    private final Map<Object, Integer> earlyWritesAtSavepoint = new WeakHashMap<>();
 
     private LiveTransaction(
             DataSource dataSource, ConnectionHolder holder, boolean readOnly, @Nullable JpaTransaction jpa) {
@@ -143,6 +151,11 @@ public final class LiveTransaction implements TransactionSynchronization, Priori
                 jpa.autoFlush();
             }
             deferring = false;
+            if (earlyWrites > 0 && ++earlyWrites != incrementCounter()) {
+                throw new InvalidDataAccessApiUsageException("cannot commit: a rollback to a savepoint that was set"
+                        + " through JDBC or SQL undid the append of published events. Use NESTED or"
+                        + " TransactionStatus.createSavepoint, or remove fanout.publish=at-commit");
+            }
             pending.values().forEach(PendingEvents::write);
         } catch (TransactionException e) {
             // Spring does not roll back after this type, and its reset of auto-commit would commit without the events.
@@ -153,17 +166,34 @@ public final class LiveTransaction implements TransactionSynchronization, Priori
         }
     }
 
+    /** Counts a write before the commit, both here and on the server, where any rollback of it also undoes the count. */
+    void wrotePending() {
+        if (deferring) {
+            // The counter can start above 0 if deliveries share the database transaction.
+            int counter = incrementCounter();
+            earlyWrites = earlyWrites == 0 ? counter : earlyWrites + 1;
+        }
+    }
+
+    private int incrementCounter() {
+        String sql = "select set_config('fanout.early_writes',"
+                + " (concat('0', current_setting('fanout.early_writes', true))::int + 1)::text, true)::int";
+        return Objects.requireNonNull(new JdbcTemplate(dataSource).queryForObject(sql, Integer.class));
+    }
+
     void deferUntilCommit() {
         deferring = true;
     }
 
     @Override
     public void savepoint(Object savepoint) {
+        earlyWritesAtSavepoint.put(savepoint, earlyWrites);
         pending.values().forEach(events -> events.savepoint(savepoint));
     }
 
     @Override
     public void savepointRollback(Object savepoint) {
+        earlyWrites = earlyWritesAtSavepoint.getOrDefault(savepoint, 0);
         pending.values().forEach(events -> events.rollbackTo(savepoint));
     }
 

@@ -96,6 +96,7 @@ public final class TransactionalEventAppender implements EventAppender {
         var event = onConnection(transaction, connection -> engine.prepare(connection, append));
         Consumer<Collection<DirectAppends.Prepared>> writer = batch -> onConnection(transaction, connection -> {
             engine.write(connection, batch);
+            transaction.wrotePending();
             return batch;
         });
         PendingEvents pending = transaction.pending(this, () -> new PendingEvents(writer));
