@@ -151,11 +151,8 @@ public final class PoolLimiter {
             synchronized (PoolLimiter.this) {
                 handler.callsSinceBorrow += handler.borrows() ? 1 : 0;
             }
-            if (pool == null) {
-                return () -> {};
-            }
             Borrow first = new Borrow(handler, new CompletableFuture<>());
-            Runnable stopWatching = pool.watch(() -> beforeBorrow(first));
+            Runnable stopWatching = pool == null ? () -> {} : pool.watch(() -> beforeBorrow(first));
             return () -> {
                 stopWatching.run();
                 synchronized (PoolLimiter.this) {
@@ -175,9 +172,7 @@ public final class PoolLimiter {
                 delayed.add(first);
                 passBorrows();
             }
-            if (!first.turn().isDone()) {
-                platform.await(first.turn(), MAX_BORROW_WAIT.toNanos());
-            }
+            platform.await(first.turn(), MAX_BORROW_WAIT.toNanos());
             synchronized (PoolLimiter.this) {
                 first.pass();
                 delayed.remove(first);
