@@ -11,7 +11,7 @@
 -- Parameters: 1 idle timeout, with its unit (StoreContext.idleTimeout)
 -- Reads: pg_class by name · Locks: nothing
 set constraints all immediate;
-select pg_catalog.set_config('role', r.name, true)
+select pg_catalog.set_config('role', r.name, false)
   from pg_catalog.current_setting('fanout.role', true) r (name)
  where r.name not in ('', pg_catalog.current_setting('role'));
 select ${schema}.demand(pg_catalog.current_setting('fanout.delivery', true) = 'begun',

@@ -83,7 +83,10 @@ class SharedTransactionTest {
     void a_transaction_per_event_shares_no_lock_and_no_setting() throws Exception {
         deliver(ChildSpec::transactionPerEvent, (order, tx) -> {
             countAttempt(order, tx);
-            execute(tx, "create temporary table scratch () on commit drop; set local role pg_monitor");
+            execute(
+                    tx,
+                    "create temporary table scratch () on commit drop; set " + (order % 2 == 0 ? "local" : "")
+                            + " role pg_monitor");
         });
 
         assertThat(mails).hasSize(ORDERS);

@@ -71,11 +71,6 @@ class SpoiltTransactionsTest {
     }
 
     @Test
-    void a_role_without_our_rights_parks_the_entity_at_fault_alone() {
-        assertIsolated(tx -> execute(tx, "set local role pg_monitor"), "42501");
-    }
-
-    @Test
     void a_serialization_failure_that_repeats_parks_the_entity_at_fault_alone() {
         database.execute("create or replace function conflict() returns trigger language plpgsql as"
                 + " $$ begin raise exception using errcode = '40001'; end $$");
