@@ -104,11 +104,11 @@ public final class CursorReporter implements HangListener {
         warnThrottled(
                 "rolled back a shared transaction",
                 "child={} partition={} rolled back a transaction of several events to end a lock conflict, and repeats"
-                        + " their calls. Events share no transaction for {}. If this recurs, declare transactionPerEvent(),"
+                        + " their calls. Events share no transaction for {} s. If this recurs, declare transactionPerEvent(),"
                         + " or REQUIRES_NEW on a @FanoutHandler",
                 child,
                 partition,
-                pause);
+                pause.toSeconds());
         listener.conflicted(child, partition);
     }
 

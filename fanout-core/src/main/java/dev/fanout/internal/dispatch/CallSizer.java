@@ -65,7 +65,8 @@ public final class CallSizer {
 
     /** Makes the next calls single after a lock conflict, four times as long whenever it recurs. Returns that time. */
     Duration conflicted(long now) {
-        long longer = sharedCalls < CALLS_TO_RESET_PAUSE ? 4 * conflictPause : 0;
+        boolean recurs = sharedCalls < CALLS_TO_RESET_PAUSE && now - singlyUntil < MAX_CONFLICT_PAUSE;
+        long longer = recurs ? 4 * conflictPause : 0;
         conflictPause = Math.max(FIRST_CONFLICT_PAUSE, Math.min(longer, MAX_CONFLICT_PAUSE));
         sharedCalls = 0;
         afterFailure = 1;

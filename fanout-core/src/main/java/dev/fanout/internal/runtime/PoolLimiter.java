@@ -84,6 +84,7 @@ public final class PoolLimiter {
         int samples;
         long calls;
         long connections;
+        long room;
         boolean callWaited;
     }
 
@@ -225,9 +226,13 @@ public final class PoolLimiter {
         return borrowingCalls() < limit && state.active() < usable(state);
     }
 
-    /** Leaves two spare connections, or one in a small pool. */
+    /** Leaves two spare connections, or one in a small pool, but at most half of those that requests do not use. */
     private static int usable(PoolUsage.State state) {
-        return Math.max(1, state.size() - (state.size() < 8 ? 1 : 2));
+        return state.size() - Math.min(state.size() < 8 ? 1 : 2, (state.size() - usedByRequests(state)) / 2);
+    }
+
+    private static int usedByRequests(PoolUsage.State state) {
+        return Math.max(0, state.active() - state.watched());
     }
 
     private int borrowingCalls() {
@@ -289,16 +294,14 @@ public final class PoolLimiter {
         boolean exhausted = state.waiting() + delayed.size() > 0 && state.active() >= state.size();
         int usable = usable(state);
         round.calls += calls;
-        round.connections += state.active();
+        round.connections += state.active() - usedByRequests(state);
+        round.room += usable - usedByRequests(state);
         round.callWaited |= !waiting.isEmpty() || !delayed.isEmpty();
         if (exhausted && wasExhausted) {
             limit = Math.min(limit, calls - state.waiting() - (state.size() - usable));
             round = new Round();
         } else if (++round.samples == SAMPLES_PER_ROUND) {
-            // The first estimate suits calls that hold a connection briefly; the second, a pool that requests use too.
-            long fitting = Math.max(
-                    round.calls * usable / Math.max(1, round.connections),
-                    usable + Math.floorDiv(round.calls - round.connections, SAMPLES_PER_ROUND));
+            long fitting = round.calls * round.room / Math.max(1, round.connections) / SAMPLES_PER_ROUND;
             limit = round.callWaited ? Math.max(limit, (int) Math.min(UNLIMITED - 1, fitting)) : UNLIMITED;
             round = new Round();
         }

@@ -4,8 +4,8 @@ package dev.fanout.spi.internal;
 /** Observes the connection pool that a store shares with the application. No method blocks. Thread-safe. */
 public interface PoolUsage {
 
-    /** The maximum number of connections, those in use, and the threads that wait for one. */
-    record State(int size, int active, int waiting) {}
+    /** The maximum number of connections, those in use, those of them that watched threads hold, and the waiting threads. */
+    record State(int size, int active, int watched, int waiting) {}
 
     State state();
 

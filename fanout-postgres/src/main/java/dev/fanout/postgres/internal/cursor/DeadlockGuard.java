@@ -9,6 +9,7 @@ import dev.fanout.spi.internal.engine.SharedTransaction;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,7 +33,9 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
 
     private static final long MAX_WAIT_MILLIS = 400;
     private static final Duration CANCEL_INTERVAL = Duration.ofMillis(20);
-    private static final String DEADLOCK_DETECTED = "40P01";
+
+    /** A deadlock, and the application's own lock timeout. */
+    private static final Set<String> LOCK_ERRORS = Set.of("40P01", "55P03");
 
     private final StoreContext storeContext;
     private final Platform platform;
@@ -82,20 +85,27 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
     }
 
     private void check() {
+        CompletableFuture<Boolean> answer = CompletableFuture.supplyAsync(this::findConflict, platform::execute);
+        // Without a direct connection, the query may wait for a pool that the conflict itself has exhausted.
+        boolean unwatchable = !storeContext.direct().available()
+                && !platform.await(answer, Duration.ofMillis(maxWaitMillis).toNanos());
+        if (unwatchable || answer.join()) {
+            rollBack();
+        }
+        schedule(0);
+    }
+
+    private boolean findConflict() {
         try {
-            boolean found = storeContext.outsidePool("reading lock waits", observer -> {
+            return storeContext.outsidePool("reading lock waits", observer -> {
                 try (NamedStatement query = storeContext.prepare(observer, "cursor/find-conflict")) {
                     query.set("pid", pid).set("millis", maxWaitMillis);
                     return query.results().any();
                 }
             });
-            if (found) {
-                rollBack();
-            }
-            schedule(0);
         } catch (RuntimeException failure) {
             LOG.debug("the lock waits of a delivery cannot be read", failure);
-            schedule(Duration.ofSeconds(1).toNanos());
+            return false;
         }
     }
 
@@ -115,6 +125,7 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
                     && !Thread.currentThread().isInterrupted()) {
                 cancelStatement();
             }
+            aborted.join();
         } finally {
             ended.complete(null);
         }
@@ -143,12 +154,26 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
         }
     }
 
-    /** Records a failure, in case the server has found the deadlock first. The handler may catch that error. */
+    /** Records a failure, in case the server has ended the conflict first. The handler may catch that error. */
     void failed(Throwable failure) {
         Throwable cause = failure;
         for (int depth = 0; cause != null && depth < 10; depth++, cause = cause.getCause()) {
-            if (shared && cause instanceof SQLException sql && DEADLOCK_DETECTED.equals(sql.getSQLState())) {
+            if (shared
+                    && cause instanceof SQLException sql
+                    && LOCK_ERRORS.contains(String.valueOf(sql.getSQLState()))) {
                 conflict = true;
+            }
+        }
+    }
+
+    /** Releases what a handler could not release in its failed transaction. Call it once the handler has returned. */
+    void releaseSessionLocks() {
+        if (conflict) {
+            try (NamedStatement release = storeContext.prepare(connection, "cursor/release-session-locks")) {
+                connection.rollback();
+                release.execute();
+            } catch (SQLException lost) {
+                LOG.debug("the session has ended, and its locks with it", lost);
             }
         }
     }

@@ -262,6 +262,8 @@ public final class PostgresCursors implements Cursors<Connection> {
                 new InterceptorManagedTransaction(connection, guard, steps)
                         .run(interceptor, lost -> translateFailure(lost, true, keepAlive));
             }
+        } finally {
+            guard.releaseSessionLocks();
         }
         return true;
     }

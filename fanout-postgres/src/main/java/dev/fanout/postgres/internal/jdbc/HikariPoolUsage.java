@@ -4,12 +4,14 @@ package dev.fanout.postgres.internal.jdbc;
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.HikariPoolMXBean;
 import com.zaxxer.hikari.util.ConcurrentBag;
-import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.internal.PoolUsage;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Observes a HikariCP pool without wrapping it.
@@ -21,9 +23,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class HikariPoolUsage implements PoolUsage {
 
-    private static final SanitizingLogger LOG = SanitizingLogger.of(HikariPoolUsage.class);
+    private static final Logger LOG = LoggerFactory.getLogger(HikariPoolUsage.class);
 
     private final HikariDataSource source;
+    private final AtomicInteger held = new AtomicInteger();
     private volatile @Nullable ThreadLocal<List<Object>> recentConnections;
 
     HikariPoolUsage(HikariDataSource source) {
@@ -35,22 +38,36 @@ final class HikariPoolUsage implements PoolUsage {
         HikariPoolMXBean pool = source.getHikariPoolMXBean();
         int size = source.getMaximumPoolSize();
         return pool == null
-                ? new State(size, 0, 0)
-                : new State(size, pool.getActiveConnections(), pool.getThreadsAwaitingConnection());
+                ? new State(size, 0, 0, 0)
+                : new State(size, pool.getActiveConnections(), held.get(), pool.getThreadsAwaitingConnection());
     }
 
     @Override
     public Runnable watch(Runnable onBorrow) {
         ThreadLocal<List<Object>> known = recentConnections;
         ThreadLocal<List<Object>> recent = known == null ? findRecentConnections() : known;
+        AtomicInteger own = new AtomicInteger();
         recent.set(new ArrayList<>() {
             @Override
             public int size() {
                 onBorrow.run();
+                own.incrementAndGet();
+                held.incrementAndGet();
                 return super.size();
             }
+
+            /** Returning a connection reads the size too. A handoff to a waiting thread does neither, and counts as held. */
+            @Override
+            public boolean add(Object returned) {
+                own.addAndGet(-2);
+                held.addAndGet(-2);
+                return super.add(returned);
+            }
         });
-        return recent::remove;
+        return () -> {
+            recent.remove();
+            held.addAndGet(-own.get());
+        };
     }
 
     @SuppressWarnings("unchecked")

@@ -36,13 +36,15 @@ class PoolLimitTest extends VirtualScene {
     private int peak;
     private int handled;
     private boolean borrows = true;
+    private boolean holds = true;
     private Runnable borrow = () -> {};
 
     private final PoolUsage pool = new PoolUsage() {
         @Override
         public State state() {
-            int wanted = requests + (borrows ? running : 0);
-            return new State(10, Math.min(10, wanted), Math.max(0, wanted - 10));
+            int held = borrows && holds ? running : 0;
+            int wanted = requests + held;
+            return new State(10, Math.min(10, wanted), held, Math.max(0, wanted - 10));
         }
 
         @Override
@@ -74,6 +76,17 @@ class PoolLimitTest extends VirtualScene {
         borrows = false;
         peakOf(node, 60);
         assertThat(peakOf(node, 40)).isEqualTo(4);
+    }
+
+    @Test
+    void a_handler_that_borrows_briefly_recovers_beside_busy_requests() {
+        holds = false;
+        Fanout<MemoryTransaction> node = start(Kind.PLAIN);
+        requests = 12;
+        peakOf(node, 1);
+        time.schedule(SECOND, () -> requests = 8);
+
+        assertThat(peakOf(node, 100)).isEqualTo(4);
     }
 
     @Test

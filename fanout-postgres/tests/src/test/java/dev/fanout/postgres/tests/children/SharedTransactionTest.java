@@ -93,6 +93,24 @@ class SharedTransactionTest {
         assertThat(transactions()).isEqualTo(ORDERS);
     }
 
+    @Test
+    void a_rollback_leaves_no_session_lock_in_the_pool() throws Exception {
+        AtomicInteger sessionLocks = new AtomicInteger();
+        deliver(child -> child, (order, tx) -> {
+            execute(tx, "select pg_advisory_lock_shared(7)");
+            try {
+                countAttempt(order, tx);
+            } finally {
+                execute(tx, "select pg_advisory_unlock_shared(7)");
+            }
+            sessionLocks.addAndGet(
+                    (int) database.number("select count(*) from pg_locks where locktype = 'advisory' and objid = 7"));
+        });
+
+        assertThat(conflicts).hasPositiveValue();
+        assertThat(sessionLocks).hasValue(0);
+    }
+
     private void countAttempt(int unusedOrder, Connection tx) throws SQLException {
         try (Connection second = pool.getConnection()) {
             execute(second, "update counter set attempts = attempts + 1");

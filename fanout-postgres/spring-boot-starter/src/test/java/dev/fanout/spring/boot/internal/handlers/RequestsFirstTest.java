@@ -80,7 +80,7 @@ class RequestsFirstTest {
         @FanoutHandler("mail")
         void mail(Placed order) throws InterruptedException {
             mailsInFlight.incrementAndGet();
-            Thread.sleep(300);
+            Thread.sleep(300); // simulated work
             mailsInFlight.decrementAndGet();
         }
 
