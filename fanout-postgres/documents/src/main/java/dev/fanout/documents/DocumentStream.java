@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,6 +86,19 @@ public final class DocumentStream {
                 throw e;
             }
         }
+    }
+
+    /**
+     * Like {@link #open(Fanout)}, for an engine whose role may not create triggers. {@link Documents#installTriggers()} then
+     * installs and updates them as another role, and as the engine's role only if that fails.
+     *
+     * @param fanout the engine of the builder that was passed to {@link Documents#declare}
+     * @param owner connects to the engine's database as the owner of the tables and of fanout's schema
+     * @since 0.7.0
+     */
+    public void open(Fanout<Connection> fanout, DataSource owner) {
+        context.setOwner(Objects.requireNonNull(owner, "owner"));
+        open(fanout);
     }
 
     /**

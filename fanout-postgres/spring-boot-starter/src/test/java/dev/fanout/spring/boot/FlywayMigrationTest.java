@@ -80,6 +80,16 @@ class FlywayMigrationTest {
     }
 
     @Test
+    void an_application_that_owns_the_older_tables_may_use_one_that_flyway_has_added() {
+        ApplicationContextRunner migration = withFlyway().withPropertyValues("fanout.enabled=false");
+        migration.run(context -> assertThat(context).hasNotFailed());
+        database.execute("alter table events.lease owner to flyway_shop; revoke all on events.timer from flyway_shop");
+        migration.run(context -> assertThat(
+                        database.number("select has_table_privilege('flyway_shop', 'events.timer', 'insert')::int"))
+                .isOne());
+    }
+
+    @Test
     void the_migrations_also_run_while_fanout_is_disabled() {
         withFlyway().withPropertyValues("fanout.enabled=false").run(context -> {
             assertThat(context).hasNotFailed().doesNotHaveBean(Fanout.class);

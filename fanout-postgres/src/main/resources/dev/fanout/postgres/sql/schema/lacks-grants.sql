@@ -11,3 +11,8 @@ select pg_catalog.quote_ident(r.name)
             and (select pg_catalog.bool_and(pg_catalog.has_sequence_privilege(r.name, c.oid, 'usage'))
                    from pg_catalog.pg_class c
                   where c.relnamespace = '${schema}'::regnamespace and c.relkind = 'S'))
+    -- A migration extends the privileges of every role but the owner of the older tables.
+    or exists (select from pg_catalog.pg_class o
+                 join pg_catalog.pg_class c on c.relnamespace = o.relnamespace and c.relkind in ('r', 'p', 'v')
+                where o.oid = '${schema}.lease'::regclass and pg_catalog.pg_get_userbyid(o.relowner) = r.name
+                  and not pg_catalog.has_table_privilege(r.name, c.oid, 'select, insert'))

@@ -21,6 +21,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /** Holds a definition's engine and current plan in this process, and runs its transactions. */
@@ -36,6 +37,7 @@ public final class OpenDefinition {
     private final AccessCheck access;
     private volatile @Nullable Fanout<Connection> fanout;
     private volatile @Nullable AnalyzedDefinition plan;
+    private volatile @Nullable DataSource owner;
     private volatile @Nullable List<String> initialFunctions;
 
     /** What a transaction does. */
@@ -113,6 +115,10 @@ public final class OpenDefinition {
         return known;
     }
 
+    boolean isPrepared() {
+        return plan != null;
+    }
+
     /** Returns whether a migration has added, renamed or moved the table since this process started. */
     boolean isAddedByMigration(TriggerScript table) {
         List<String> initial = initialFunctions;
@@ -167,6 +173,38 @@ public final class OpenDefinition {
         R result = pollOnce(work);
         fanout().committed();
         return result;
+    }
+
+    public void setOwner(DataSource owner) {
+        this.owner = owner;
+    }
+
+    /** Like {@link #callOnce}, as the role that installs triggers. The engine's role may own a table that the other does not. */
+    <R> R callAsOwner(Work<R> work) {
+        DataSource source = owner;
+        if (source == null) {
+            return callOnce(work);
+        }
+        try (Connection tx = source.getConnection()) {
+            tx.setAutoCommit(false);
+            try {
+                R result = transactions.run(tx, work);
+                tx.commit();
+                return result;
+            } finally {
+                tx.rollback();
+            }
+        } catch (Exception failure) {
+            if (failure instanceof SQLException busy && "55P03".equals(busy.getSQLState())) {
+                throw new SqlFailedException("installing the triggers of documents " + name(), busy);
+            }
+            try {
+                return callOnce(work);
+            } catch (RuntimeException second) {
+                second.addSuppressed(failure);
+                throw second;
+            }
+        }
     }
 
     /** Like {@link #callOnce}, but does not wake the local relay. */

@@ -31,7 +31,7 @@ final class TriggerInstaller {
     void install(TriggerScript triggers) {
         for (int attempt = 1; ; attempt++) {
             try {
-                context.callOnce(tx -> installIfNeeded(tx, triggers));
+                context.callAsOwner(tx -> installIfNeeded(tx, triggers));
                 return;
             } catch (SqlFailedException e) {
                 boolean busy = "55P03".equals(e.sqlState());

@@ -37,7 +37,7 @@ public final class TriggerWidening {
         boolean done = true;
         for (TriggerScript table : context.call(this::outdated)) {
             try {
-                context.callOnce(tx -> widen(tx, table));
+                context.callAsOwner(tx -> widen(tx, table));
             } catch (SqlFailedException busyOrDenied) {
                 done &= awaitOtherInstaller(table);
             }
@@ -73,11 +73,12 @@ public final class TriggerWidening {
     }
 
     private boolean isOutdated(Connection tx, TriggerScript table) throws SQLException {
-        if (context.isAddedByMigration(table)
+        Optional<String> fault = new CatalogReader(sql, tx).fault(table);
+        if ((context.isAddedByMigration(table)
+                        || (fault.isPresent() && context.isPrepared() && test(tx, "is-reset", context.name())))
                 && InstalledTrigger.read(sql, tx, table).isEmpty()) {
             return true;
         }
-        Optional<String> fault = new CatalogReader(sql, tx).fault(table);
         return fault.isPresent()
                 && test(tx, "can-widen-trigger", fault.get(), table.schema(), table.table(), table.function());
     }

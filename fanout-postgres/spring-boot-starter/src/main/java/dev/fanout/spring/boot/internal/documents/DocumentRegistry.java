@@ -20,6 +20,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import javax.sql.DataSource;
+import org.flywaydb.core.Flyway;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -143,7 +146,16 @@ public final class DocumentRegistry implements FanoutCustomizer, SmartInitializi
     /** An append-only process loads no documents, and its role may be unable to read the tables or to install triggers. */
     private void open(DocumentStream stream, Fanout<Connection> engine) {
         try {
-            stream.open(engine);
+            DataSource owner = properties.migration() == FanoutProperties.Migration.FLYWAY
+                            && ClassUtils.isPresent(
+                                    "org.flywaydb.core.Flyway", getClass().getClassLoader())
+                    ? FlywayRole.dataSource(beans)
+                    : null;
+            if (owner == null) {
+                stream.open(engine);
+            } else {
+                stream.open(engine, owner);
+            }
         } catch (FanoutException failure) {
             if (!properties.appendOnly()) {
                 throw failure;
@@ -182,6 +194,15 @@ public final class DocumentRegistry implements FanoutCustomizer, SmartInitializi
     private static StartRefusedException severalEngines() {
         return new StartRefusedException("Documents beans and fanout.documents need a single engine, but there are"
                 + " several; remove them, and call Documents.declare and DocumentStream.open for each engine");
+    }
+
+    /** Loaded only if Flyway is on the class path. */
+    private static final class FlywayRole {
+
+        static @Nullable DataSource dataSource(ListableBeanFactory beans) {
+            Flyway flyway = beans.getBeanProvider(Flyway.class).getIfUnique();
+            return flyway == null ? null : flyway.getConfiguration().getDataSource();
+        }
     }
 
     /** Loaded only if JPA is on the class path. */
