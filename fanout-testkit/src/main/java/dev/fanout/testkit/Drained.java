@@ -3,6 +3,7 @@ package dev.fanout.testkit;
 
 import dev.fanout.Fanout;
 import dev.fanout.Status;
+import dev.fanout.testkit.internal.SearchIndexes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +21,7 @@ public final class Drained {
     private Drained() {}
 
     /**
-     * Waits until an engine is drained.
+     * Waits until an engine is drained, and refreshes its search indexes.
      *
      * @param fanout the engine; all children that it declares are checked, on whichever node they run
      * @param timeout the maximum time to wait
@@ -42,6 +43,7 @@ public final class Drained {
         } catch (ConditionTimeoutException timedOut) {
             throw new AssertionError("not drained after " + timeout + ": " + last.get(), timedOut);
         }
+        SearchIndexes.refresh(fanout);
         return Objects.requireNonNull(last.get());
     }
 

@@ -47,12 +47,14 @@ final class EngineReset {
                 engine(first).recoverIfEmptied();
                 setup = readSetup(first);
             }
-            for (ManagedStore store : engine(first).managedStores()) {
-                store.resetAfterTest();
-            }
+
             cleaner.execute();
             deleteData(first, setup.orElseThrow());
             active.forEach(fanout -> engine(fanout).recoverIfEmptied());
+            // Last, because the cleaner may delete an index, and a new one records the incarnation.
+            for (ManagedStore store : engine(first).managedStores().values()) {
+                store.resetAfterTest();
+            }
         } catch (RuntimeException | Error failure) {
             throw failure;
         } catch (Throwable failure) {

@@ -47,6 +47,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -86,10 +87,21 @@ public final class DefaultRebuilds<T> implements Rebuilds<T>, DirectAppends<T>, 
     }
 
     @Override
-    public List<ManagedStore> managedStores() {
-        return engine.childRegistry().all().stream()
-                .flatMap(child -> ManagedStore.of(child.projection()).stream())
-                .toList();
+    public Map<String, ManagedStore> managedStores() {
+        RebuildPlanner<T> planner = new RebuildPlanner<>(engine.store(), engine.engineConfig(), engine.childRegistry());
+        Map<String, ManagedStore> stores = new TreeMap<>();
+        for (var child : engine.childRegistry().all()) {
+            if (ManagedStore.of(child.projection()).isPresent()) {
+                engine.awaitOpen();
+                stores.put(child.name(), planner.managedStore(child).orElseThrow());
+            }
+        }
+        return stores;
+    }
+
+    @Override
+    public boolean isRunning() {
+        return engine.isRunning();
     }
 
     @Override

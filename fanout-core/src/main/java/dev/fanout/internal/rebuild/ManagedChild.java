@@ -2,22 +2,46 @@
 package dev.fanout.internal.rebuild;
 
 import dev.fanout.Rebuilds.Option;
+import dev.fanout.spi.Layout;
 import dev.fanout.spi.Parked.Wish;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.EmptiedSchemas;
 import dev.fanout.spi.internal.engine.ManagedStore;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 
 /** Executes the requests of a child's {@link ManagedStore}. */
 record ManagedChild(RebuildPlanner<?> planner, String name) implements ManagedStore.Child {
 
     @Override
     public String database() {
+        return read(EmptiedSchemas::identity);
+    }
+
+    @Override
+    public String installation() {
+        return read(EmptiedSchemas::installation);
+    }
+
+    @Override
+    public String incarnation() {
+        return read(EmptiedSchemas::incarnationStart);
+    }
+
+    private String read(Function<EmptiedSchemas, String> value) {
+        return planner.store().extension(EmptiedSchemas.class).map(value).orElse("");
+    }
+
+    @Override
+    public int generation() {
         return planner.store()
-                .extension(EmptiedSchemas.class)
-                .map(EmptiedSchemas::identity)
-                .orElse("");
+                .leases()
+                .survey()
+                .layout()
+                .attachment(name)
+                .map(Layout.Attachment::generation)
+                .orElse(0);
     }
 
     @Override

@@ -15,6 +15,7 @@ import dev.fanout.spi.History;
 import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.internal.RebuildProblems;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -34,6 +35,7 @@ public final class RebuildCoordinator implements Worker {
     /** Gives both generations time to apply events in transit. */
     private static final Duration WHILE_COMPARING = Duration.ofMillis(20);
 
+    private static final Duration WHILE_REFUSED = Duration.ofSeconds(2);
     private static final long REPORT_INTERVAL = Duration.ofSeconds(1).toNanos();
     private static final long LOG_INTERVAL = Duration.ofSeconds(10).toNanos();
 
@@ -58,6 +60,8 @@ public final class RebuildCoordinator implements Worker {
     private boolean restartPending;
 
     private boolean waited;
+    private boolean generationAccepted;
+    private long examinedAtRefusal = -1;
     private @Nullable GenerationComparison generationComparison;
 
     /** The operations that a rebuild needs on the child's derived store. */
@@ -75,6 +79,9 @@ public final class RebuildCoordinator implements Worker {
 
         /** Returns whether a call that began before the generation switch or cancellation may still write. */
         boolean isInUse();
+
+        /** Returns why the new generation is not the one that this process declares, or empty. */
+        Optional<String> switchRefusal() throws Exception;
 
         /** Drops a generation. The coordinator retries after a failure. */
         void drop(int generation) throws Exception;
@@ -140,7 +147,7 @@ public final class RebuildCoordinator implements Worker {
         }
         reportProgress(now.get());
         try {
-            return act();
+            return isSwitchRefused(now.get()) ? NextStep.after(WHILE_REFUSED) : act();
         } catch (FencedException stale) {
             if (resetUnconfirmed) {
                 recoverFromLateReset();
@@ -177,6 +184,23 @@ public final class RebuildCoordinator implements Worker {
                     rebuild.child(),
                     refused.getMessage());
         }
+    }
+
+    /**
+     * Waits instead of cancelling, because in a rolling deploy the next coordinator may accept the generation. Stores the
+     * reason only once the backfill stands still, because only an attempt to switch clears it.
+     */
+    private boolean isSwitchRefused(Rebuild now) throws Exception {
+        if (generationAccepted || now.form() != Rebuild.Form.BESIDE || now.state() != Rebuild.State.FILLING) {
+            return false;
+        }
+        Optional<String> refusal = store.switchRefusal().map(why -> RebuildProblems.WRONG_GENERATION + why);
+        if (refusal.isPresent() && now.examined() == examinedAtRefusal && !refusal.equals(now.cause())) {
+            history.blame(lease, rebuild, refusal.get());
+        }
+        examinedAtRefusal = now.examined();
+        generationAccepted = refusal.isEmpty();
+        return !generationAccepted;
     }
 
     private NextStep act() throws Exception {

@@ -97,6 +97,13 @@ public record RebuildPlanner<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
         return new History.Order(child, form, empties, effects, DeclarationMapper.epoch(store.platform()) + suffix);
     }
 
+    /** Returns a child's managed store, bound to the child. */
+    public Optional<ManagedStore> managedStore(ChildSpec<T> child) {
+        Optional<ManagedStore> managed = ManagedStore.of(child.projection());
+        managed.ifPresent(derived -> derived.bind(new ManagedChild(this, child.name())));
+        return managed;
+    }
+
     private void check(ChildSpec<T> child, Form form, boolean forced) {
         if (child.kind() == Kind.STREAM) {
             List<String> below = childRegistry.all().stream()
@@ -132,10 +139,12 @@ public record RebuildPlanner<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
         Optional<String> refusal;
         try {
             refusal = generations == null ? Optional.empty() : generations.rebuildRefusal();
-            ManagedStore managed = ManagedStore.of(child.projection()).orElse(null);
-            if (refusal.isEmpty() && managed != null && form != Form.DRILL && !forced) {
-                managed.bind(new ManagedChild(this, child.name()));
-                refusal = managed.otherOwner();
+            ManagedStore managed = managedStore(child).orElse(null);
+            if (refusal.isEmpty() && managed != null) {
+                refusal = managed.unknownGeneration();
+                if (refusal.isEmpty() && form != Form.DRILL && !forced) {
+                    refusal = managed.otherOwner();
+                }
             }
         } catch (Exception failure) {
             throw new StartRefusedException("child '" + child.name() + "' is not rebuilt: " + failure, failure);

@@ -44,6 +44,7 @@ import dev.fanout.spi.internal.TimerProblems;
 import dev.fanout.spi.internal.engine.ManagedStore;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -85,14 +86,16 @@ public record RebuildWorkerFactory<T>(
                 .filling(child.attachment())
                 .filter(rebuild -> rebuild.state() == Rebuild.State.EMPTYING)
                 .isPresent();
-        ManagedChild managed = new ManagedChild(
-                new RebuildPlanner<>(store, engineConfig, childRegistry),
-                child.spec().name());
+
         Runnable preparation = () -> {
             childRuntime.periodicWork().check();
-            ManagedStore.of(child.spec().projection()).ifPresent(derived -> derived.bind(managed));
+            managedStore(child.spec());
         };
         return new StoreCheckWorker(delivery, generation, preparation, lease, child, emptying, store, cursorContext);
+    }
+
+    private Optional<ManagedStore> managedStore(ChildSpec<T> child) {
+        return new RebuildPlanner<>(store, engineConfig, childRegistry).managedStore(child);
     }
 
     private Worker backfillThenCursor(
@@ -268,6 +271,12 @@ public record RebuildWorkerFactory<T>(
         }
 
         @Override
+        public Optional<String> switchRefusal() throws InterruptedException {
+            Optional<ManagedStore> managed = managedStore(child);
+            return managed.isEmpty() ? Optional.empty() : managed.get().switchRefusal(rebuild.generation());
+        }
+
+        @Override
         public boolean isInUse() {
             return revokedLeaseTracker.has(child.name());
         }
@@ -285,6 +294,7 @@ public record RebuildWorkerFactory<T>(
                     LazyGenerationProjection.activate(generations, () -> serving(child.name()));
                     ProblemKind.OF_INDEX.forEach(kind -> store.distances().resolve(kind.id(), child.name()));
                 }
+                managedStore(child); // once bound, it keeps an index that serves another database
                 generations.drop(dropped);
             } else {
                 LOG.warn(

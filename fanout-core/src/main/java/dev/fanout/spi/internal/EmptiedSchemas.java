@@ -13,6 +13,12 @@ public interface EmptiedSchemas {
     /** Returns the names of the schema and its database, with the cluster's system identifier, which standbys share. */
     String identity();
 
+    /** Returns the object ids of the database and the schema, which change when either is recreated. */
+    String installation();
+
+    /** Queries when the current incarnation began. Empty while the tables are emptied. */
+    String incarnationStart();
+
     /** Returns the highest incarnation that this process has seen, which the next one must exceed. */
     int highestIncarnation();
 }

@@ -311,12 +311,15 @@ public enum ProblemKind {
             --beside`](opensearch.md#rebuild-and-verify)."""),
     FOREIGN_INDEX(Rule.ADVICE, """
             Another database or a test [created the search index, or writes to it](opensearch.md#environments-and-tests).
-            That is normal for shards, and after a move to a new database server.
+            That is normal for shards, and after you move or recreate the database.
             Remedy: Give each environment its own `fanout.index-prefix`. If the index belongs to this database alone, run
             `fanout rebuild CHILD --beside --force`."""),
     METADATA_SEARCHED(Rule.ADVICE, """
             A search that names no field also matches the entity type and the tenant in the field `fanout`.
             Remedy: Run `fanout rebuild CHILD --beside`, or [set the default fields](opensearch.md#search-without-fields)."""),
+    KEYWORDS_SEARCHED(Rule.ADVICE, """
+            A `phrase_prefix` search that names no field fails on a keyword field.
+            Remedy: Set `lenient` in the query, or [change the default fields](opensearch.md#search-without-fields)."""),
     KAFKA_PARTITIONS_ADDED(Rule.VARIES, """
             A compacted topic keeps deleted payloads, because added partitions have moved its keys. It is only a
             warning if the sink cannot check the topic.
@@ -398,7 +401,8 @@ public enum ProblemKind {
             RETENTION_NEAR);
 
     /** The kinds that a search sink reports for its serving index. A rebuild ends them. */
-    public static final Set<ProblemKind> OF_INDEX = Set.of(MAPPING_CHANGED, FOREIGN_INDEX, METADATA_SEARCHED);
+    public static final Set<ProblemKind> OF_INDEX =
+            Set.of(MAPPING_CHANGED, FOREIGN_INDEX, METADATA_SEARCHED, KEYWORDS_SEARCHED);
 
     private final String id = name().toLowerCase(Locale.ROOT);
     private final Rule rule;

@@ -12,6 +12,9 @@ import java.util.Optional;
  */
 public final class RebuildProblems {
 
+    /** Starts the cause of a blocked switch that cannot be forced. */
+    public static final String WRONG_GENERATION = "not switching: the new generation ";
+
     private RebuildProblems() {}
 
     /** Returns the problem of an attachment whose derived store has changed its id. */
@@ -32,7 +35,9 @@ public final class RebuildProblems {
         return ProblemKind.SWITCH_BLOCKED.problem(
                 child,
                 cause,
-                "Fix the cause and requeue the parked entities, cancel the rebuild, or force the switch.");
+                cause.startsWith(WRONG_GENERATION)
+                        ? "Let a running deploy finish. If this remains, cancel the rebuild and start it again."
+                        : "Fix the cause and requeue the parked entities, cancel the rebuild, or force the switch.");
     }
 
     /**

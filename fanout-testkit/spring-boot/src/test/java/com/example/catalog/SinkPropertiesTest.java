@@ -13,6 +13,7 @@ import com.sun.net.httpserver.HttpsServer;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.ChildSpec;
 import dev.fanout.Children;
+import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.StartRefusedException;
 import dev.fanout.spring.boot.internal.FanoutProperties;
@@ -23,6 +24,7 @@ import dev.fanout.testkit.TestDatabase;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URISyntaxException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -51,6 +53,8 @@ import org.opensearch.client.json.jackson.JacksonJsonpMapper;
 import org.opensearch.client.opensearch.OpenSearchClient;
 import org.opensearch.client.transport.OpenSearchTransport;
 import org.opensearch.client.transport.httpclient5.ApacheHttpClient5TransportBuilder;
+import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
+import org.springframework.boot.sql.init.DatabaseInitializationSettings;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundleKey;
 import org.springframework.boot.ssl.jks.JksSslStoreBundle;
@@ -59,7 +63,9 @@ import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.Bean;
 import org.springframework.core.NestedExceptionUtils;
+import org.springframework.core.env.Environment;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
@@ -184,6 +190,32 @@ class SinkPropertiesTest {
                     runner.withBean(OpenSearchClient.class, () -> new OpenSearchClient(transport)), "null /own/");
             requests.clear();
             assertRequests(runner.withBean(OpenSearchTransport.class, () -> transport), "null /own/");
+        }
+    }
+
+    @Test
+    void a_client_that_needs_the_engine_is_created_after_the_migrations() {
+        for (boolean allowsCycles : List.of(false, true)) {
+            requests.clear();
+            assertRequests(
+                    runner.withAllowCircularReferences(allowsCycles)
+                            .withBean(
+                                    DataSourceScriptDatabaseInitializer.class,
+                                    () -> new DataSourceScriptDatabaseInitializer(
+                                            pool, new DatabaseInitializationSettings()))
+                            .withUserConfiguration(LateClient.class),
+                    "null /late/");
+        }
+    }
+
+    static class LateClient {
+        @Bean
+        OpenSearchTransport transport(Fanout<?> engine, Environment environment) throws URISyntaxException {
+            return ApacheHttpClient5TransportBuilder.builder(
+                            HttpHost.create(environment.getProperty("spring.elasticsearch.uris")))
+                    .setPathPrefix("late")
+                    .setMapper(new JacksonJsonpMapper())
+                    .build();
         }
     }
 

@@ -18,7 +18,7 @@ import org.springframework.mail.SimpleMailMessage;
 import org.springframework.mail.javamail.JavaMailSender;
 import org.springframework.test.context.bean.override.mockito.MockitoBean;
 
-@SpringBootTest
+@SpringBootTest(properties = "fanout.index-prefix=test-")
 @AutoConfigureFanout
 class ShopTest {
     @Autowired

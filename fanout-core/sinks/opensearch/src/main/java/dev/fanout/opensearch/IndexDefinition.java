@@ -32,6 +32,9 @@ final class IndexDefinition {
     /** A key of {@code _meta} with a random value, for a server that hides the index's UUID. */
     static final String INDEX_ID = "fanout_index";
 
+    /** Subfields count towards the server's limit of 1,000 fields. */
+    private static final int MAX_FIELDS_WITH_SUBFIELDS = 250;
+
     private static final String DURABILITY = "index.translog.durability";
     private static final String GC_DELETES = "index.gc_deletes";
 
@@ -198,10 +201,15 @@ final class IndexDefinition {
         if (!settings.containsKey(DefaultFields.SETTING)) {
             all.add("index.query_string.lenient", true); // the server's default until the sink lists the fields
         }
+        boolean hasOwnList = settings.containsKey(DefaultFields.SETTING)
+                && !String.valueOf(settings.get(DefaultFields.SETTING)).contains(DefaultFields.MARKER);
+        JsonObject created = hasOwnList || fields.size() > MAX_FIELDS_WITH_SUBFIELDS
+                ? mapping
+                : DefaultFields.withSubfields(mapping);
         return api.createIndex(
                 index,
                 JSON.createObjectBuilder()
-                        .add("mappings", JSON.createObjectBuilder(mapping).add("_meta", meta))
+                        .add("mappings", JSON.createObjectBuilder(created).add("_meta", meta))
                         .add("settings", all.addAll(JSON.createObjectBuilder(settings)))
                         .add("aliases", aliases)
                         .build(),

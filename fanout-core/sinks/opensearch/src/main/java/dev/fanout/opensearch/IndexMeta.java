@@ -20,6 +20,15 @@ record IndexMeta(JsonObject all) {
     /** The databases that write to an index that no known database has created. */
     static final String WRITERS = "fanout_writers";
 
+    /** The installation of each database that has written to the index, the creator's first. */
+    static final String INSTALLATIONS = "fanout_installations";
+
+    /** The installations that wrote to the previous generation, such as shards. */
+    static final String PEERS = "fanout_peers";
+
+    /** Set from the addition of a field until a node that delivers has seen it. */
+    static final String REQUEUE = "fanout_requeue";
+
     /** The checksum of the settings alone. */
     static final String SETTINGS = "fanout_settings";
 
@@ -34,6 +43,8 @@ record IndexMeta(JsonObject all) {
 
     /** The checksums of the definitions of earlier generations. */
     static final String REPLACED = "fanout_replaced";
+
+    static final IndexMeta NONE = new IndexMeta(JsonValue.EMPTY_JSON_OBJECT);
 
     static IndexMeta of(JsonObject description) {
         return new IndexMeta(object(description, "mappings", "_meta"));

@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.opensearch;
 
+import static dev.fanout.opensearch.RestApi.JSON;
+
 import dev.fanout.OutageException;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
 import dev.fanout.spi.internal.engine.ManagedStore;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -19,16 +25,29 @@ final class IndexOwnership extends ManagedStore {
 
     static final String TEST = "test";
 
+    private static final Logger LOG = LoggerFactory.getLogger(IndexOwnership.class);
+
     private static final String PREFIX = "another index name (in Spring Boot, set fanout.index-prefix";
 
     private final RestApi api;
     private final String name;
     private final Indexes indexes;
+    private final GenerationCheck generations;
 
     private volatile List<String> others = List.of();
     private volatile boolean isFromTest;
+    private volatile @Nullable Child child;
 
-    IndexOwnership(RestApi api, String name, Indexes indexes) {
+    /** The record as {@link #claim} has last read it. */
+    private volatile IndexMeta recorded = IndexMeta.NONE;
+
+    private volatile int active = Indexes.NONE;
+    private volatile boolean isRecreated;
+    private volatile boolean hasTestDocuments;
+    private volatile Optional<String> replaced = Optional.empty();
+
+    IndexOwnership(RestApi api, String name, Indexes indexes, boolean rebuildsOnChange) {
+        this.generations = new GenerationCheck(api, indexes, rebuildsOnChange);
         this.api = api;
         this.name = name;
         this.indexes = indexes;
@@ -36,13 +55,18 @@ final class IndexOwnership extends ManagedStore {
 
     @Override
     public void bind(Child child) {
+        this.child = child;
+        // A test's entry also changes with each reset.
+        indexes.installation = () -> child.database().isEmpty()
+                ? ""
+                : child.database() + " #" + child.installation() + ";" + (isTest() ? child.incarnation() : "");
         indexes.mappingCheck().bind(child);
         if (!isTest()) {
             indexes.setCreator(child.database());
         }
     }
 
-    private boolean isTest() {
+    boolean isTest() {
         return indexes.creator().equals(TEST);
     }
 
@@ -50,6 +74,7 @@ final class IndexOwnership extends ManagedStore {
     void update() throws InterruptedException {
         try {
             claim();
+            replaced = problems().isEmpty() ? Optional.empty() : unknownGeneration();
         } catch (OutageException outage) {
             // Deliveries and storeId() report it.
         }
@@ -57,15 +82,19 @@ final class IndexOwnership extends ManagedStore {
 
     private synchronized void claim() throws InterruptedException {
         String self = indexes.creator();
-        int active = self.isEmpty() ? Indexes.NONE : indexes.active();
+        active = self.isEmpty() ? Indexes.NONE : indexes.active();
         if (active == Indexes.NONE) {
             others = List.of();
             isFromTest = false;
+            isRecreated = false;
+            hasTestDocuments = false;
+            recorded = IndexMeta.NONE;
             return;
         }
         Deletions deletions = indexes.deletions();
-        String holder = deletions == null ? indexes.index(active) : deletions.index();
-        IndexMeta meta = IndexMeta.read(api, holder);
+        String holder = holder();
+        IndexMeta stored = IndexMeta.read(api, holder);
+        IndexMeta meta = stored;
         String creator = meta.text(IndexMeta.CREATOR);
         List<String> writers = meta.list(IndexMeta.WRITERS);
         if (creator.isEmpty() && writers.isEmpty() && isEmpty(active)) {
@@ -73,14 +102,35 @@ final class IndexOwnership extends ManagedStore {
             if (deletions != null) {
                 deletions.ensureIndex();
             }
-            meta.with(IndexMeta.CREATOR, self).store(api, holder);
+            meta = new IndexMeta(JSON.createObjectBuilder(meta.all())
+                    .addAll(JSON.createObjectBuilder(indexes.records()))
+                    .build());
         } else if (!isTest() && (creator.isEmpty() || creator.equals(TEST)) && !writers.contains(self)) {
-            meta.append(IndexMeta.WRITERS, List.of(self)).store(api, holder);
+            meta = meta.append(IndexMeta.WRITERS, List.of(self));
         }
+        String own = isTest() ? "" : indexes.installation.get();
+        List<String> installations = meta.list(IndexMeta.INSTALLATIONS);
+        if (!own.isEmpty() && !installations.contains(own)) {
+            meta = meta.append(IndexMeta.INSTALLATIONS, List.of(own));
+        }
+        if (!meta.equals(stored)) {
+            meta.store(api, holder);
+        }
+        recorded = meta;
+        isRecreated = installations.stream().anyMatch(other -> other.startsWith(self + " #") && !other.startsWith(own));
+        // A test on the application's own database writes only that database's documents.
+        hasTestDocuments = creator.equals(TEST)
+                && (installations.stream().allMatch(own::equals)
+                        || !installations.stream().allMatch(other -> other.startsWith(own)));
         isFromTest = creator.equals(TEST);
         others = Stream.concat(Stream.of(creator), writers.stream())
                 .filter(database -> !database.isEmpty() && !database.equals(TEST) && !database.equals(self))
                 .toList();
+    }
+
+    private String holder() {
+        Deletions deletions = indexes.deletions();
+        return deletions == null ? indexes.index(active) : deletions.index();
     }
 
     private boolean isEmpty(int generation) throws InterruptedException {
@@ -95,11 +145,12 @@ final class IndexOwnership extends ManagedStore {
     }
 
     List<Problem> problems() {
-        if (isTest() || (others.isEmpty() && !isFromTest)) {
+        if (isTest() || (others.isEmpty() && !hasTestDocuments && !isRecreated)) {
             return List.of();
         }
         String cause = others.isEmpty()
-                ? "a test created the index '" + name + "', so it may hold the test's documents"
+                ? (hasTestDocuments ? "a test created" : "an earlier database or schema of the same name wrote to")
+                        + " the index '" + name + "', so it may hold documents that this database lacks"
                 : foreign();
         return List.of(new Problem(
                 "foreign_index",
@@ -107,9 +158,9 @@ final class IndexOwnership extends ManagedStore {
                 Severity.WARNING,
                 cause,
                 cause,
-                "Give each environment and the tests " + PREFIX
+                replaced.orElse("Give each environment and the tests " + PREFIX
                         + "). If the index belongs to this database alone, run `fanout rebuild CHILD "
-                        + (indexes.deletions() == null ? "--beside " : "") + "--force`."));
+                        + (indexes.deletions() == null ? "--beside " : "") + "--force`.")));
     }
 
     private String foreign() {
@@ -123,6 +174,116 @@ final class IndexOwnership extends ManagedStore {
                 ? Optional.empty()
                 : Optional.of(foreign() + ", and a rebuild would delete its documents: give this environment " + PREFIX
                         + "), or pass FORCE if the index belongs to this database alone");
+    }
+
+    @Override
+    public Optional<String> unknownGeneration() throws InterruptedException {
+        return generations.unknownGeneration(child);
+    }
+
+    @Override
+    public Optional<String> switchRefusal(int generation) throws InterruptedException {
+        return generations.switchRefusal(generation);
+    }
+
+    boolean servesOthers(int generation) throws InterruptedException {
+        return generations.servesOthers(child, generation);
+    }
+
+    @Override
+    public void addFields() throws InterruptedException {
+        try {
+            if (indexes.deletions() == null) {
+                indexes.mappingCheck().addFields();
+            }
+        } catch (OutageException outage) {
+            LOG.debug("index={} gets new fields when this node takes over its child", name, outage);
+        }
+    }
+
+    @Override
+    public void refresh() throws InterruptedException {
+        try {
+            int serving = indexes.active();
+            if (serving != Indexes.NONE) {
+                indexes.refresh(serving);
+            }
+        } catch (OutageException outage) {
+            LOG.warn("index={} was not refreshed: {}", name, outage.getMessage());
+        }
+    }
+
+    @Override
+    public void beginTestIfUnused() throws InterruptedException {
+        adoptForTest(false);
+    }
+
+    /** Takes over an index of the test's database only after a reset, which has deleted the events behind its documents. */
+    private synchronized void adoptForTest(boolean isReset) throws InterruptedException {
+        try {
+            active = indexes.active();
+            IndexMeta meta = active == Indexes.NONE ? IndexMeta.NONE : IndexMeta.read(api, holder());
+            String creator = meta.text(IndexMeta.CREATOR);
+            Set<String> users = new HashSet<>(meta.list(IndexMeta.WRITERS));
+            users.add(creator);
+            users.removeAll(List.of("", TEST));
+            // Tests in plain Java, and those of earlier releases, have recorded their own database.
+            if (isReset
+                    && !creator.isEmpty()
+                    && (hasTestName() || indexes.createdFirst)
+                    && users.equals(Set.of(indexes.creator()))) {
+                new IndexMeta(JSON.createObjectBuilder(meta.all())
+                                .remove(IndexMeta.WRITERS)
+                                .build())
+                        .with(IndexMeta.CREATOR, TEST)
+                        .store(api, holder());
+                indexes.setCreator(TEST);
+            } else if (users.isEmpty() && (creator.equals(TEST) || isEmpty(Math.max(0, active)))) {
+                indexes.setCreator(TEST);
+            }
+        } catch (OutageException outage) {
+            // A test that never searches may run without a server. A reset repeats this.
+        }
+    }
+
+    private boolean hasTestName() {
+        return name.matches("(.*[-_])?tests?([-_].*)?");
+    }
+
+    @Override
+    public synchronized boolean checkStaleInTest() throws InterruptedException {
+        try {
+            if (!isTest() || testRefusal().isPresent()) {
+                return false;
+            }
+            if (active == Indexes.NONE || (isFromTest && unknownGeneration().isPresent())) {
+                indexes.startOver();
+                claim();
+                recorded.append(IndexMeta.INSTALLATIONS, List.of("not filled")).store(api, holder());
+                return true;
+            }
+            return isStaleInTest();
+        } catch (OutageException outage) {
+            return false; // a test that never searches may run without a server
+        }
+    }
+
+    boolean isStaleInTest() {
+        return isTest()
+                && isFromTest
+                && (!recorded.list(IndexMeta.INSTALLATIONS)
+                                .equals(new IndexMeta(indexes.records()).list(IndexMeta.INSTALLATIONS))
+                        || (indexes.deletions() == null
+                                && !indexes.mappingCheck().isApplied(recorded)));
+    }
+
+    /** Test contexts with different databases can share an index, and each must notice the writes of the others. */
+    void guardWrite() throws InterruptedException {
+        guard();
+        String own = isTest() && isFromTest ? indexes.installation.get() : "";
+        if (!own.isEmpty() && !recorded.list(IndexMeta.INSTALLATIONS).contains(own)) {
+            recorded.append(IndexMeta.INSTALLATIONS, List.of("shared", own)).store(api, holder());
+        }
     }
 
     @Override
@@ -146,8 +307,7 @@ final class IndexOwnership extends ManagedStore {
     /** Earlier releases recorded no creator, and their manual told tests to use a name such as test-products. */
     private Optional<String> testRefusal() throws InterruptedException {
         claim();
-        boolean isAllowed = others.isEmpty()
-                && (isFromTest || name.matches("(.*[-_])?tests?([-_].*)?") || indexes.active() == Indexes.NONE);
+        boolean isAllowed = others.isEmpty() && (isFromTest || hasTestName() || indexes.active() == Indexes.NONE);
         return isAllowed
                 ? Optional.empty()
                 : Optional.of("this test would write to the index '" + name + "', which "
@@ -161,13 +321,20 @@ final class IndexOwnership extends ManagedStore {
     @Override
     public void resetAfterTest() throws InterruptedException {
         try {
-            if (isTest() && testRefusal().isEmpty() && isFromTest) {
+            if (!isTest()) {
+                adoptForTest(true);
+            }
+            if (testRefusal().isEmpty() && isTest() && (isFromTest || active == Indexes.NONE)) {
                 indexes.startOver();
+            } else {
+                LOG.warn(
+                        "index={} was not emptied, because an application may use it: give the tests {}=test-). If only tests use it, delete it once",
+                        name,
+                        PREFIX);
             }
         } catch (OutageException outage) {
             // A test that never searches may run without a server.
-            LoggerFactory.getLogger(IndexOwnership.class)
-                    .warn("index={} was not emptied: {}", name, outage.getMessage());
+            LOG.warn("index={} was not emptied: {}", name, outage.getMessage());
         }
     }
 }

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,12 @@ sealed class Indexes permits ExistingIndex {
 
     /** The database or test that the sink works for. Empty until an engine has bound the sink. */
     private volatile String creator = "";
+
+    /** Supplies this sink's entry in {@link IndexMeta#INSTALLATIONS}, which is empty without a database. */
+    volatile Supplier<String> installation = () -> "";
+
+    /** Whether this sink has created the first index of its name. */
+    volatile boolean createdFirst;
 
     /** Counts down the first batches of an index that this sink has created, which add most of its dynamic fields. */
     final AtomicInteger earlyBatches = new AtomicInteger();
@@ -160,6 +167,8 @@ sealed class Indexes permits ExistingIndex {
         int active = active();
         refuseReplaced(generation, active);
         if (active == NONE) {
+            createdFirst |=
+                    generation == 0 && api.send("GET", "/" + index(0), null).isIndexMissing();
             create(generation, generation == 0 ? withSearchAlias(Map.of()) : Map.of(), records());
         } else if (active != generation) {
             create(generation, Map.of(), successorOf(active));
@@ -186,12 +195,16 @@ sealed class Indexes permits ExistingIndex {
 
     /** Replaces all generations with an empty first one, because a reset between tests also forgets the rebuilds. */
     void startOver() throws InterruptedException {
-        Map<String, JsonObject> aliases = withSearchAlias(aliases(active()));
+        int active = active();
+        Map<String, JsonObject> aliases = withSearchAlias(aliases(active));
         JsonObject all = api.send("GET", "/" + name + ".g*", null).require("list the indexes of " + name);
         for (String index : all.keySet()) {
             Matcher own = indexName.matcher(index);
             if (own.matches()
-                    && IndexMeta.of(object(all, index)).text(IndexMeta.CREATOR).equals(creator)) {
+                    && (index.equals(index(active))
+                            || IndexMeta.of(object(all, index))
+                                    .text(IndexMeta.CREATOR)
+                                    .equals(creator))) {
                 drop(Integer.parseInt(own.group(1)));
             }
         }
@@ -291,13 +304,18 @@ sealed class Indexes permits ExistingIndex {
 
     /** Returns the entries of {@code _meta} for a new index. */
     JsonObject records() {
-        return JSON.createObjectBuilder().add(IndexMeta.CREATOR, creator).build();
+        String own = installation.get();
+        return IndexMeta.NONE
+                .with(IndexMeta.CREATOR, creator)
+                .append(IndexMeta.INSTALLATIONS, own.isEmpty() ? List.of() : List.of(own))
+                .all();
     }
 
     private JsonObject successorOf(int active) throws InterruptedException {
         IndexMeta previous =
                 IndexMeta.of(object(api.send("GET", "/" + index(active), null).body(), index(active)));
         return new IndexMeta(records())
+                .append(IndexMeta.PEERS, previous.list(IndexMeta.INSTALLATIONS))
                 .append(IndexMeta.REPLACED, previous.list(IndexMeta.REPLACED))
                 .append(IndexMeta.REPLACED, previous.list(IndexMeta.APPLIED))
                 .append(IndexMeta.REPLACED, List.of(previous.text(IndexDefinition.CHECKSUM)))
@@ -366,15 +384,16 @@ sealed class Indexes permits ExistingIndex {
 
     private void refuseReplaced(int generation, int active) {
         if (generation < active) {
-            throw new OutageException(
-                    index(generation) + " was replaced by " + index(active)
-                            + ". If this persists, give this environment"
-                            + " another index name (in Spring Boot, set fanout.index-prefix). Only if no other database"
-                            + " uses the index, as after a restore or for a recreated child, delete the index "
-                            + index(active)
-                            + " and any other " + name + ".g* by name, and rebuild the child",
-                    null);
+            throw new OutageException(replaced(generation, active), null);
         }
+    }
+
+    String replaced(int generation, int active) {
+        return index(generation) + " was replaced by " + index(active) + ". If this persists, give this environment"
+                + " another index name (in Spring Boot, set fanout.index-prefix). Only if no other database"
+                + " uses the index, as after a restore or for a recreated database or child, delete the index "
+                + index(active)
+                + " and any other " + name + ".g* by name, and rebuild the child";
     }
 
     private static void requireAcknowledged(Reply reply, String action) {

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class MappingCheck {
 
     private static final int SEARCHED = 10_000;
+    private static final Duration WAIT_AT_START = Duration.ofSeconds(5);
     private static final Duration RETRY_REFUSED = Duration.ofMinutes(1);
 
     private final RestApi api;
@@ -84,6 +85,10 @@ final class MappingCheck {
         try {
             Reply reply = api.send("GET", "/" + name, null);
             JsonObject serving = Indexes.description(reply, name);
+            if (child != null && !IndexMeta.of(serving).text(IndexMeta.REQUEUE).isEmpty()) {
+                requeues = 2;
+                IndexMeta.of(serving).with(IndexMeta.REQUEUE, "").store(api, name);
+            }
             problems = serving.isEmpty() || reply.body().size() != 1
                     ? List.of()
                     : compare(reply.body().keySet().iterator().next(), serving, mayRebuild);
@@ -96,14 +101,48 @@ final class MappingCheck {
         }
     }
 
+    /** Adds the new fields before this node delivers, because the server guesses the type of one that an old node writes first. */
+    synchronized void addFields() throws InterruptedException {
+        Reply reply = api.get("/" + name, WAIT_AT_START);
+        for (String index : reply.body().keySet()) {
+            JsonObject serving = object(reply.body(), index);
+            if (index.startsWith(name + ".g") && !isApplied(IndexMeta.of(serving))) {
+                addFields(index, serving, diff(serving));
+            }
+        }
+    }
+
+    boolean isApplied(IndexMeta meta) {
+        return meta.text(IndexDefinition.CHECKSUM).equals(definition.checksum())
+                || meta.list(IndexMeta.APPLIED).contains(definition.checksum());
+    }
+
+    /** Returns whether an index has the declared definition, apart from fields that can be added. */
+    boolean fits(JsonObject index) throws InterruptedException {
+        return isApplied(IndexMeta.of(index))
+                || (!diff(index).hasOtherChanges()
+                        && definition.hasSettings(index, knownTrial().body()));
+    }
+
+    private MappingDiff diff(JsonObject index) throws InterruptedException {
+        return new MappingDiff(object(knownTrial().body(), "mappings"), object(index, "mappings"));
+    }
+
+    /** Replicas that start together share the trial index, and one can delete it before another has read it. */
+    private Reply knownTrial() throws InterruptedException {
+        Reply known = lastTrial;
+        for (int attempt = 0; known == null || (known.isOk() && known.body().isEmpty() && attempt < 3); attempt++) {
+            known = trial();
+        }
+        return known;
+    }
+
     private List<Problem> compare(String index, JsonObject before, boolean mayRebuild) throws InterruptedException {
         String checksum = IndexMeta.of(before).text(IndexDefinition.CHECKSUM);
-        if (checksum.equals(definition.checksum())
-                || IndexMeta.of(before).list(IndexMeta.APPLIED).contains(definition.checksum())) {
+        if (isApplied(IndexMeta.of(before))) {
             return List.of();
         }
-        Reply known = lastTrial;
-        Reply trial = known == null ? trial() : known;
+        Reply trial = knownTrial();
         // A validation_exception means that the cluster has reached its limit of shards.
         if (trial.status() == 400 && !trial.errorType().equals("validation_exception")) {
             return problem(
@@ -144,7 +183,7 @@ final class MappingCheck {
 
     /** Returns the index's description afterwards. The mark precedes the search, so a crash cannot hide unindexed values. */
     private JsonObject addFields(String index, JsonObject serving, MappingDiff diff) throws InterruptedException {
-        IndexMeta meta = IndexMeta.of(serving);
+        IndexMeta meta = IndexMeta.of(serving).with(IndexMeta.REQUEUE, child == null ? "true" : "");
         boolean mustSearch =
                 !diff.ignoredSoFar.isEmpty() && meta.text(IndexMeta.UNINDEXED).isEmpty();
         if (diff.added.isEmpty()
@@ -153,7 +192,7 @@ final class MappingCheck {
                         .isOk()) {
             return serving;
         }
-        requeues = 2;
+        requeues = child == null ? 0 : 2;
         if (mustSearch && !SourceChanges.of(serving).any() && !mayHold(index, diff.ignoredSoFar)) {
             IndexMeta.read(api, index).with(IndexMeta.UNINDEXED, "").store(api, index);
         }

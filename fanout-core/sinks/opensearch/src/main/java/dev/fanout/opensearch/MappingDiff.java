@@ -62,6 +62,9 @@ final class MappingDiff {
         Map<String, JsonValue> parameters = new HashMap<>(field);
         parameters.keySet().removeAll(List.of("properties", "_meta"));
         parameters.remove("type", JSON.createValue("object"));
+        if (DefaultFields.hasSubfield(field)) {
+            parameters.remove("fields"); // an index of an earlier release lacks it
+        }
         return parameters;
     }
 }

@@ -78,7 +78,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
         this.drillEvery = builder.drillEvery;
         this.name = builder.name;
         this.rebuildsOnChange = builder.rebuildsOnChange;
-        this.ownership = new IndexOwnership(api, name, indexes);
+        this.ownership = new IndexOwnership(api, name, indexes, rebuildsOnChange);
         this.initial = new Generation(0, false);
     }
 
@@ -109,8 +109,8 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
     }
 
     /**
-     * Creates the index and the alias unless the alias exists. A running child does the same, so call this only if
-     * searches must succeed before then.
+     * Creates the index and the alias unless the alias exists, and adds the mapping's new fields. A running child does the same.
+     * Call this if searches must succeed before then, or before a migration that makes old nodes write a new field.
      *
      * @throws OutageException if OpenSearch is unavailable or refuses the index
      * @throws InterruptedException if the thread is interrupted
@@ -118,6 +118,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
     public void ensureIndex() throws InterruptedException {
         ownership.guard();
         indexes.ensureActive();
+        ownership.addFields();
     }
 
     @Override
@@ -180,7 +181,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
 
     private void inspect(int generation) throws InterruptedException {
         ownership.update();
-        if (!isSingleGeneration()) {
+        if (!isSingleGeneration() && !ownership.isStaleInTest()) {
             indexes.mappingCheck().update(rebuildsOnChange);
         }
         DefaultFields.update(api, indexes.index(generation));
@@ -195,7 +196,9 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
 
     @Override
     public void drop(int generation) throws InterruptedException {
-        indexes.drop(generation);
+        if (!ownership.servesOthers(generation)) {
+            indexes.drop(generation);
+        }
     }
 
     @Override
@@ -332,9 +335,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
         public List<Outcome> apply(List<Event> batch) throws InterruptedException {
             boolean isCheckDue = System.nanoTime() - nextCheck >= 0;
             try {
-                if (isCheckDue) {
-                    ownership.guard();
-                }
+                ownership.guardWrite();
                 openOnce();
                 if (isCheckDue) {
                     indexes.check(number);

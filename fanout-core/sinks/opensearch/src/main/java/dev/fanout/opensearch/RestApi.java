@@ -135,6 +135,12 @@ final class RestApi {
         return object;
     }
 
+    /** Sends a GET with its own limit, for a caller that must not wait long for an unreachable server. */
+    Reply get(String path, Duration limit) throws InterruptedException {
+        Request request = Requests.create("GET", path, List.of(), Map.of(), null);
+        return await(new Call(execute(client, request), System.nanoTime() + limit.toNanos(), null));
+    }
+
     Duration timeout() {
         return timeout;
     }

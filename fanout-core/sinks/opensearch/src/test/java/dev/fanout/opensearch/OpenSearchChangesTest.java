@@ -16,6 +16,7 @@ import dev.fanout.spi.internal.engine.ManagedStore;
 import jakarta.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
+import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -33,6 +34,7 @@ class OpenSearchChangesTest {
     private final String name = server.newName();
     private final List<String> requests = new ArrayList<>();
     private boolean refusesRebuilds;
+    private String installation = "first";
 
     TestServer server() {
         return TestServer.running();
@@ -97,6 +99,112 @@ class OpenSearchChangesTest {
         assertThat(problems(sink)).isEmpty();
         assertThat(count(name, "{\"multi_match\": {\"query\": \"asset\"}}")).isZero();
         assertThat(count(name, "{\"multi_match\": {\"query\": \"one\"}}")).isOne();
+    }
+
+    @Test
+    void every_search_without_fields_answers_as_on_a_plain_index() throws Exception {
+        String mapping = """
+                {"properties": {"name": {"type": "text"}, "sku": {"type": "keyword"}, "size": {"type": "long"},
+                 "at": {"type": "date"}, "maker": {"properties": {"city": {"type": "keyword"}}}}}""";
+        String document = """
+                {"name": "green tea pot", "sku": "X7", "size": 42, "at": "2024-05-06", "maker": {"city": "New York"}, "note": "hand made"}""";
+        server.ok("PUT", "/" + name + "-plain", "{\"mappings\": " + mapping + "}");
+        server.put("/" + name + "-plain/_doc/1", 1, document);
+        OpenSearchSink sink =
+                server.sink(name).mapping(mapping).document(event -> document).build();
+        apply(sink, PUMP, 1);
+        List<String> queries = new ArrayList<>();
+        for (String type :
+                List.of("best_fields", "most_fields", "cross_fields", "phrase", "phrase_prefix", "bool_prefix")) {
+            queries.add("{\"multi_match\": {\"query\": \"%s\", \"type\": \"" + type + "\"}}");
+        }
+        queries.add("{\"multi_match\": {\"query\": \"%s\", \"fuzziness\": 1, \"operator\": \"and\"}}");
+        for (String text : List.of("%s", "%s*", "%s~1", "\\\"%s\\\"")) {
+            queries.add("{\"query_string\": {\"query\": \"" + text + "\"}}");
+            queries.add("{\"simple_query_string\": {\"query\": \"" + text + "\"}}");
+        }
+        SoftAssertions softly = new SoftAssertions();
+        for (String form : queries) {
+            for (String words : List.of("green te", "tea pot", "mad", "X7", "New York", "asset")) {
+                String query = form.formatted(words);
+                // A plain index skips its keywords in this query.
+                boolean findsKeyword = form.contains("phrase_prefix") && words.matches("X7|New York");
+                softly.assertThat(count(name, query))
+                        .as(query)
+                        .isEqualTo(findsKeyword ? 1 : count(name + "-plain", query));
+            }
+        }
+        softly.assertAll();
+        assertThat(problems(sink)).isEmpty();
+    }
+
+    @Test
+    void a_listed_keyword_of_an_earlier_index_has_advice_that_a_rebuild_ends() throws Exception {
+        server.createAsEarlierRelease(name);
+        server.ok("PUT", "/" + name + "/_settings", "{\"index.query.default_field\": [\"fanout.managed\", \"name\"]}");
+        OpenSearchSink sink = server.sink(name).build();
+        assertThat(problems(sink)).contains("keywords_searched", "'name'").doesNotContain("mapping_changed");
+        apply(sink.open(1), PUMP, 1);
+        sink.activate(1);
+        assertThat(sink.storeProblems()).isEmpty();
+        assertThat(count(name, "{\"multi_match\": {\"query\": \"on\", \"type\": \"phrase_prefix\"}}"))
+                .isOne();
+    }
+
+    @Test
+    void a_field_is_added_before_its_node_delivers_and_the_delivering_node_requeues() throws Exception {
+        OpenSearchSink old = bound(strict(NAME).document(event -> "{\"size\": 2}"), "production");
+        old.ensureIndex();
+        strict(NAME + SIZE).build().ensureIndex();
+        apply(old, PUMP, 1);
+        for (int check = 0; check < 3; check++) {
+            assertThat(problems(old)).isEmpty();
+        }
+        assertThat(requests).containsExactly("requeue", "requeue");
+    }
+
+    @Test
+    void a_generation_of_a_dropped_database_is_not_adopted_but_one_of_a_shard_is() throws Exception {
+        OpenSearchSink first = bound(server.sink(name), "production");
+        OpenSearchSink shard = bound(server.sink(name), "shard");
+        problems(first);
+        problems(shard);
+        installation = "second";
+        OpenSearchSink recreated = bound(server.sink(name), "production");
+        assertThat(managed(first).switchRefusal(1)).isEmpty();
+        assertThat(managed(recreated).switchRefusal(1)).get().asString().contains("existed before");
+        first.activate(1);
+        assertThat(managed(recreated).unknownGeneration()).isPresent();
+        assertThat(managed(shard).unknownGeneration()).isEmpty();
+        assertThat(managed(shard).switchRefusal(1)).isEmpty();
+        recreated.drop(1);
+        assertThat(server.indexes(name)).contains(name + ".g1");
+    }
+
+    @Test
+    void a_test_context_notices_the_writes_of_another() throws Exception {
+        OpenSearchSink one = bound(server.sink(name), "one");
+        OpenSearchSink other = bound(server.sink(name), "other");
+        managed(one).resetAfterTest();
+        managed(other).beginTestIfUnused();
+        apply(one, PUMP, 1);
+        assertThat(managed(one).checkStaleInTest()).isFalse();
+        assertThat(managed(other).checkStaleInTest()).isTrue();
+        apply(other, VALVE, 1);
+        assertThat(managed(one).checkStaleInTest()).isTrue();
+    }
+
+    @Test
+    void a_test_on_the_applications_database_empties_its_index_only_under_a_test_name() throws Exception {
+        for (String index : List.of(name, "test-" + name)) {
+            apply(bound(server.sink(index), "development"), PUMP, 1);
+            ManagedStore test = managed(bound(server.sink(index), "development"));
+            test.beginTestIfUnused();
+            assertThat(test.checkStaleInTest()).isFalse();
+            test.resetAfterTest();
+            assertThat(test.checkStaleInTest()).isFalse();
+            assertThat(server.search(index)).hasSize(index.equals(name) ? 1 : 0);
+        }
     }
 
     @Test
@@ -282,10 +390,26 @@ class OpenSearchChangesTest {
 
     private OpenSearchSink bound(OpenSearchSink.Builder builder, String database) {
         OpenSearchSink sink = builder.build();
+        String installed = installation;
         managed(sink).bind(new ManagedStore.Child() {
             @Override
             public String database() {
                 return database;
+            }
+
+            @Override
+            public String installation() {
+                return installed;
+            }
+
+            @Override
+            public String incarnation() {
+                return "1";
+            }
+
+            @Override
+            public int generation() {
+                return 0;
             }
 
             @Override

@@ -408,6 +408,64 @@ class OpenSearchEngineTest {
     }
 
     @Test
+    void a_recreated_database_reports_the_old_documents_and_never_adopts_their_generation(TestDatabase database)
+            throws Exception {
+        start(server.sink(name));
+        deliver(rename(PUMP, "first"));
+        recreate(database);
+        deliver(rename(VALVE, "second"));
+        awaitProblem("foreign_index");
+        rebuild(Rebuilds.Option.BESIDE, Rebuilds.Option.FORCE);
+        assertThat(server.search(name)).containsOnlyKeys(VALVE);
+
+        recreate(database);
+        for (Rebuilds.Option form : List.of(Rebuilds.Option.BESIDE, Rebuilds.Option.DRILL)) {
+            assertThatThrownBy(() -> fanout.rebuilds().start(CHILD, form, Rebuilds.Option.FORCE))
+                    .hasMessageContaining("delete the index " + name + ".g1");
+        }
+        server.ok("DELETE", "/" + name + ".g1", null);
+        deliver(rename(TANK, "third"));
+        assertThat(server.search(name)).containsOnlyKeys(TANK);
+    }
+
+    private void recreate(TestDatabase database) {
+        String query = "select current_database()";
+        String before = database.text(query);
+        fanout.close();
+        pool.close();
+        connect(database);
+        assertThat(database.text(query)).isEqualTo(before);
+        start(server.sink(name));
+    }
+
+    @Test
+    void a_rebuild_switches_only_while_the_application_declares_the_new_generations_mapping() throws Exception {
+        start(server.sink(name));
+        deliver(rename(PUMP, "pump"));
+        OpenSearchSink.Builder other = server.sink(name).mapping(TestServer.MAPPING.replace("keyword", "text"));
+        other.build().open(1);
+        fanout.rebuilds().start(CHILD, Rebuilds.Option.BESIDE);
+        awaitProblem("switch_blocked");
+        assertThat(server.ok("GET", "/" + name, null)).containsOnlyKeys(name + ".g0");
+        fanout.close();
+        start(other);
+        await().atMost(LIMIT)
+                .untilAsserted(
+                        () -> assertThat(server.ok("GET", "/" + name, null)).containsOnlyKeys(name + ".g1"));
+    }
+
+    @Test
+    void a_test_in_plain_java_finds_its_own_documents_without_a_refresh() throws Exception {
+        start(server.sink(name).settings("{\"refresh_interval\": -1}"));
+        for (EntityRef entity : List.of(PUMP, VALVE)) {
+            deliver(rename(entity, "only"));
+            assertThat(server.ok("GET", "/" + name + "/_count", null).getInt("count"))
+                    .isOne();
+            Drained.reset(fanout);
+        }
+    }
+
+    @Test
     void a_correction_and_a_delete_replace_the_parked_documents_of_a_latest_only_child() throws Exception {
         OpenSearchSink sink = server.sink(name)
                 .mapping("{\"properties\": {\"name\": {\"type\": \"date\"}}}")

@@ -24,6 +24,15 @@ public abstract class ManagedStore {
         /** Identifies the child's database and schema, also across a failover. Empty for a store in memory. */
         String database();
 
+        /** Distinguishes the database and schema from earlier ones with the same names. */
+        String installation();
+
+        /** Queries a value that changes whenever a test resets or empties fanout's tables. */
+        String incarnation();
+
+        /** Queries the generation that serves, according to the database. */
+        int generation();
+
         void requeueParked();
 
         /** Throws {@link dev.fanout.StartRefusedException} if the rebuild is refused. */
@@ -59,6 +68,27 @@ public abstract class ManagedStore {
     /** Confines writes to a store that a test has created. Returns why the test may not use the existing one, or empty. */
     public abstract Optional<String> beginTest() throws InterruptedException;
 
-    /** Empties the store if this is a test and a test has created it. */
+    /** Like {@link #beginTest}, but leaves an application's store in normal use, because the test may run on its database. */
+    public abstract void beginTestIfUnused() throws InterruptedException;
+
+    /** Empties the store if it belongs to tests. */
     public abstract void resetAfterTest() throws InterruptedException;
+
+    /**
+     * Returns whether a test's store needs a rebuild, because it has another definition or data from another run or database.
+     * Replaces such a store if the child could not write to it.
+     */
+    public abstract boolean checkStaleInTest() throws InterruptedException;
+
+    /** Makes the acknowledged writes visible to searches. */
+    public abstract void refresh() throws InterruptedException;
+
+    /** Adds newly declared fields to an existing store. Needs no database, and leaves them for later during an outage. */
+    public abstract void addFields() throws InterruptedException;
+
+    /** Returns why no rebuild can work, because the store serves a generation that the database does not know. */
+    public abstract Optional<String> unknownGeneration() throws InterruptedException;
+
+    /** Returns why a blue/green rebuild must not switch to a generation, or empty. */
+    public abstract Optional<String> switchRefusal(int generation) throws InterruptedException;
 }

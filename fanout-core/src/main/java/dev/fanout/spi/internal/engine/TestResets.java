@@ -4,6 +4,7 @@ package dev.fanout.spi.internal.engine;
 import dev.fanout.spi.internal.EmptiedSchemas;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Lets the testkit reset an engine between tests. The engine's {@code Rebuilds} implements it. */
@@ -22,8 +23,11 @@ public interface TestResets {
     /** Suspends or resumes the counting of queue items, which a stopped engine continues. Resuming wakes the subscriptions. */
     void setReadsSuspended(boolean suspended);
 
-    /** Returns the managed stores of the declared children. */
-    List<ManagedStore> managedStores();
+    /** Returns the managed stores of the declared children, bound to them, by child name. */
+    Map<String, ManagedStore> managedStores();
+
+    /** Returns whether this engine delivers events. */
+    boolean isRunning();
 
     /** See {@link DirectAppends#recoverIfEmptied()}. */
     boolean recoverIfEmptied();

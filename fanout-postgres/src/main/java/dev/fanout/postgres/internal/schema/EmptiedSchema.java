@@ -39,6 +39,7 @@ public final class EmptiedSchema implements EmptiedSchemas {
     private final StoreContext context;
     private final SchemaChecks checks;
     private volatile String database = "";
+    private volatile String installation = "";
 
     /** The emptied tables, the time of the last recovery (empty if there was none), and the current incarnation. */
     record State(List<String> emptied, String recoveredAt, int incarnation, boolean lostEvents) {
@@ -67,13 +68,28 @@ public final class EmptiedSchema implements EmptiedSchemas {
     @Override
     public String identity() {
         if (database.isEmpty()) {
-            database = context.connectionRunner()
-                    .autocommit(
-                            "identifying the database",
-                            connection -> checks.column(connection, "schema/identify-database"))
-                    .get(0);
+            database = identify("schema/identify-database");
         }
         return "schema " + name() + " of " + database;
+    }
+
+    @Override
+    public String installation() {
+        if (installation.isEmpty()) {
+            installation = identify("schema/identify-installation");
+        }
+        return installation;
+    }
+
+    @Override
+    public String incarnationStart() {
+        return identify("schema/read-incarnation-start");
+    }
+
+    private String identify(String statement) {
+        return context.connectionRunner()
+                .autocommit("identifying the database", connection -> checks.column(connection, statement))
+                .get(0);
     }
 
     @Override

@@ -9,7 +9,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
-import org.springframework.data.elasticsearch.core.ElasticsearchOperations;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.test.annotation.DirtiesContext;
 
@@ -28,9 +27,6 @@ class ProductsIT {
     @Autowired
     Store.Products products;
 
-    @Autowired
-    ElasticsearchOperations search;
-
     @BeforeEach
     void reset() {
         fanout.reset(() -> jdbc.execute("truncate product"));
@@ -38,19 +34,19 @@ class ProductsIT {
 
     @Test
     void finds_a_red_cup() {
-        assertFoundAlone(new Store.Product(1L, "Red cup", "Acme"));
+        assertFoundAlone(new Store.Product(1L, "Red cup", "Acme", null));
     }
 
     @Test
     void finds_a_blue_cup() {
-        assertFoundAlone(new Store.Product(7L, "Blue cup", "Acme"));
+        assertFoundAlone(new Store.Product(7L, "Blue cup", "Acme", null));
     }
 
     private void assertFoundAlone(Store.Product product) {
         assertThat(products.findByName("cup")).isEmpty();
         jdbc.update("insert into product values (?, ?, ?)", product.id(), product.name(), product.brand());
         fanout.awaitCaughtUp();
-        search.indexOps(Store.Product.class).refresh();
+
         assertThat(products.findByName("cup")).containsExactly(product);
     }
 

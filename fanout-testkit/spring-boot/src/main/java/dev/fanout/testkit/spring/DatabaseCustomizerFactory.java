@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
-import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.ConfigurableEnvironment;
@@ -55,9 +54,7 @@ final class DatabaseCustomizerFactory implements ContextCustomizerFactory {
             // Registered first, so it runs last, after the pool has closed.
             beans.registerDisposableBean("fanoutTestDatabase", database::close);
             beans.registerSingleton("fanoutUnfinishedDeliveries", new UnfinishedDeliveries());
-            RootBeanDefinition indexes = new RootBeanDefinition(TestIndexes.class, () -> new TestIndexes(context));
-            indexes.setLazyInit(false);
-            beans.registerBeanDefinition("fanoutTestIndexes", indexes);
+
             context.getEnvironment()
                     .getPropertySources()
                     .addFirst(new MapPropertySource(
@@ -65,7 +62,7 @@ final class DatabaseCustomizerFactory implements ContextCustomizerFactory {
         }
 
         private static Map<String, Object> properties(TestDatabase database, ConfigurableEnvironment environment) {
-            Map<String, Object> properties = new HashMap<>(TestIndexes.randomNames(environment));
+            Map<String, Object> properties = new HashMap<>();
             properties.put("spring.test.database.replace", "none");
             properties.put("spring.datasource.driver-class-name", "org.postgresql.Driver");
             properties.put("spring.datasource.url", database.jdbcUrl());

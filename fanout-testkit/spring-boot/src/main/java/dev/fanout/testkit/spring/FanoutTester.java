@@ -7,6 +7,7 @@ import dev.fanout.Status;
 import dev.fanout.spring.boot.internal.testing.CachedContexts;
 import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.TestTime;
+import dev.fanout.testkit.internal.SearchIndexes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,7 +50,8 @@ public final class FanoutTester {
      * use {@link #awaitQueueEmpty} to wait for its consumers.
      *
      * <p>It also waits for the documents that result from committed changes, backfills and refreshes, except for failing documents and
-     * for refreshes that are held or failing.
+     * for refreshes that are held or failing. Searches then find those documents. An index of the tests that has another mapping, or
+     * documents of another run, is rebuilt first.
      *
      * @param timeout the maximum time to wait
      * @return the status afterwards
@@ -57,8 +59,11 @@ public final class FanoutTester {
      * @throws IllegalStateException if the calling thread is in a transaction
      */
     public Status awaitCaughtUp(Duration timeout) {
-        return await("fanout has not caught up", timeout, this::progress, Progress::backlog)
+        await("fanout has not caught up", timeout, () -> SearchIndexes.rebuildStale(fanout.get()), pending -> pending);
+        Status status = await("fanout has not caught up", timeout, this::progress, Progress::backlog)
                 .status();
+        SearchIndexes.refresh(fanout.get());
+        return status;
     }
 
     private record Progress(Status status, List<String> backlog) {}

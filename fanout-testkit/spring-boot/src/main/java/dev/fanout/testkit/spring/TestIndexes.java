@@ -2,9 +2,10 @@
 package dev.fanout.testkit.spring;
 
 import dev.fanout.Fanout;
+import dev.fanout.FanoutException;
 import dev.fanout.StartRefusedException;
 import dev.fanout.spi.internal.engine.ManagedStore;
-import dev.fanout.spi.internal.engine.TestResets;
+import dev.fanout.testkit.internal.SearchIndexes;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -13,7 +14,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.EnumerablePropertySource;
 
-/** Marks the search indexes that a test context creates, and fails the context if a sink's index is the application's. */
+/** Marks the search indexes that a test context creates, and keeps a test with a new database away from the application's. */
 record TestIndexes(ApplicationContext context) implements SmartInitializingSingleton {
 
     /** Returns the index names that use a random value, which would otherwise differ at each read. */
@@ -35,23 +36,40 @@ record TestIndexes(ApplicationContext context) implements SmartInitializingSingl
     /** Runs before the engine starts. */
     @Override
     public void afterSingletonsInstantiated() {
+        if (isAppendOnly() && !hasNewDatabase()) {
+            return;
+        }
         for (Fanout<?> fanout : context.getBeansOfType(Fanout.class).values()) {
-            if (fanout.rebuilds() instanceof TestResets engine) {
-                engine.managedStores().forEach(this::begin);
+            try {
+                SearchIndexes.forEach(fanout, (child, store) -> begin(store));
+            } catch (FanoutException notOpen) {
+                // An application may start without its database. A reset marks the index later.
+                if (hasNewDatabase()) {
+                    throw notOpen;
+                }
             }
         }
     }
 
-    private void begin(ManagedStore store) {
-        try {
+    private boolean hasNewDatabase() {
+        return context.containsBean("fanoutTestDatabase");
+    }
+
+    private boolean isAppendOnly() {
+        return context.getEnvironment().getProperty("fanout.append-only", Boolean.class, false);
+    }
+
+    private void begin(ManagedStore store) throws InterruptedException {
+        if (hasNewDatabase()) {
             Optional<String> refusal = store.beginTest();
-            if (refusal.isPresent()
-                    && !context.getEnvironment().getProperty("fanout.append-only", Boolean.class, false)) {
+            if (refusal.isPresent() && !isAppendOnly()) {
                 throw new StartRefusedException(refusal.get());
             }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while checking a search index", interrupted);
+        } else {
+            store.beginTestIfUnused();
+        }
+        if (!isAppendOnly()) {
+            store.checkStaleInTest(); // or the child would create a missing index without the earlier documents
         }
     }
 }

@@ -2,7 +2,10 @@
 package dev.fanout.testkit.spring;
 
 import java.util.List;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.MapPropertySource;
 import org.springframework.test.context.ContextConfigurationAttributes;
 import org.springframework.test.context.ContextCustomizer;
 import org.springframework.test.context.ContextCustomizerFactory;
@@ -23,6 +26,14 @@ final class TesterCustomizerFactory implements ContextCustomizerFactory {
         @Override
         public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
             context.getBeanFactory().registerSingleton("fanoutTester", new FanoutTester(context));
+            RootBeanDefinition indexes = new RootBeanDefinition(TestIndexes.class);
+            indexes.setAutowireMode(RootBeanDefinition.AUTOWIRE_CONSTRUCTOR);
+            indexes.setLazyInit(false);
+            ((BeanDefinitionRegistry) context.getBeanFactory()).registerBeanDefinition("fanoutTestIndexes", indexes);
+            context.getEnvironment()
+                    .getPropertySources()
+                    .addFirst(new MapPropertySource(
+                            "fanoutTestIndexes", TestIndexes.randomNames(context.getEnvironment())));
         }
     }
 }

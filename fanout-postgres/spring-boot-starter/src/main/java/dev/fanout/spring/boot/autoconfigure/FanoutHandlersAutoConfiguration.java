@@ -12,10 +12,12 @@ import dev.fanout.spring.boot.internal.handlers.QueueConsumers;
 import dev.fanout.spring.boot.internal.handlers.SubscriberBeans;
 import dev.fanout.spring.boot.internal.handlers.UncalledListeners;
 import dev.fanout.spring.boot.internal.sinks.ConfiguredSink;
+import dev.fanout.spring.boot.internal.sinks.EarlyMappingUpdate;
 import dev.fanout.spring.boot.internal.transaction.HibernateWarnings;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
@@ -50,6 +52,13 @@ public final class FanoutHandlersAutoConfiguration {
                     .forEach(registry::add);
         }
         return registry;
+    }
+
+    @Bean
+    @ConditionalOnClass(name = EarlyMappingUpdate.SINK)
+    static EarlyMappingUpdate fanoutEarlyMappingUpdate(ConfigurableListableBeanFactory factory) {
+        return new EarlyMappingUpdate(
+                factory, () -> factory.getBean(HandlerRegistry.class).sinks());
     }
 
     @Bean

@@ -86,6 +86,11 @@ public final class HandlerRegistry
         read(new HandlerBean(sink.toString(), sink.type(), factory, properties, sink));
     }
 
+    /** {@return the sinks from the properties} */
+    public List<ConfiguredSink> sinks() {
+        return List.copyOf(sinks);
+    }
+
     @Override
     public void destroy() throws Exception {
         for (ConfiguredSink sink : sinks) {

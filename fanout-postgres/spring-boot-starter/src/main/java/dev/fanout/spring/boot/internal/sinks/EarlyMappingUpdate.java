@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.sinks;
+
+import dev.fanout.FanoutException;
+import dev.fanout.spi.internal.engine.ManagedStore;
+import dev.fanout.spring.boot.internal.FanoutProperties;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.BeansException;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.config.InstantiationAwareBeanPostProcessor;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Adds the new fields of each search mapping before the application's migrations run. Once a migration has changed a view, the
+ * old nodes of a rolling deploy write its new field, and the server would guess the type.
+ */
+public final class EarlyMappingUpdate implements InstantiationAwareBeanPostProcessor, SmartInitializingSingleton {
+
+    /** The class of the search sink, whose module is optional. */
+    public static final String SINK = "dev.fanout.opensearch.OpenSearchSink";
+
+    private static final Set<String> MIGRATORS = Set.of(
+            "org.flywaydb.core.Flyway",
+            "liquibase.integration.spring.SpringLiquibase",
+            "org.springframework.boot.sql.init.AbstractScriptDatabaseInitializer");
+
+    private final ConfigurableListableBeanFactory beans;
+    private final Supplier<List<ConfiguredSink>> configured;
+    private final AtomicBoolean migrating = new AtomicBoolean();
+    private final Set<ManagedStore> updated = ConcurrentHashMap.newKeySet();
+
+    /**
+     * Creates no bean.
+     *
+     * @param beans the application's beans
+     * @param configured supplies the sinks of the properties
+     */
+    public EarlyMappingUpdate(ConfigurableListableBeanFactory beans, Supplier<List<ConfiguredSink>> configured) {
+        this.beans = beans;
+        this.configured = configured;
+    }
+
+    /** The migrator has no early reference yet, so a sink that depends on it fails instead of seeing the old tables. */
+    @Override
+    public @Nullable Object postProcessBeforeInstantiation(Class<?> type, String name) {
+        for (Class<?> each = type; each != null; each = each.getSuperclass()) {
+            if (MIGRATORS.contains(each.getName()) && !migrating.getAndSet(true)) {
+                update();
+            }
+        }
+        return null;
+    }
+
+    /** Covers the remaining sinks before this node appends a payload with a new field. */
+    @Override
+    public void afterSingletonsInstantiated() {
+        update();
+    }
+
+    private void update() {
+        // A test has yet to check whose index it is.
+        if (beans.containsBean("fanoutTester")
+                || beans.getBean(FanoutProperties.class).appendOnly()) {
+            return;
+        }
+        Class<?> type = ClassUtils.resolveClassName(SINK, beans.getBeanClassLoader());
+        configured.get().stream().filter(sink -> sink.type() == type).forEach(sink -> update(sink::instance));
+        for (String name : beans.getBeanNamesForType(type, false, false)) {
+            update(() -> beans.getBean(name));
+        }
+    }
+
+    private void update(Supplier<Object> sink) {
+        try {
+            ManagedStore store = ManagedStore.of(sink.get()).orElse(null);
+            if (store != null && updated.add(store)) {
+                store.addFields();
+            }
+        } catch (BeansException | FanoutException notYet) {
+            // The sink needs the database, or has a fault that its ordinary creation reports.
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}
