@@ -96,7 +96,7 @@ class OpenSearchChangesTest {
         assertThat(count(name, "{\"multi_match\": {\"query\": \"asset\"}}")).isOne();
 
         server.ok("PUT", "/" + name + "/_settings", "{\"index.query.default_field\": [\"fanout.managed\"]}");
-        assertThat(problems(sink)).isEmpty();
+        assertThat(problems(sink)).contains("keywords_searched").doesNotContain("metadata_searched");
         assertThat(count(name, "{\"multi_match\": {\"query\": \"asset\"}}")).isZero();
         assertThat(count(name, "{\"multi_match\": {\"query\": \"one\"}}")).isOne();
     }
