@@ -58,7 +58,7 @@ class FlywayMigrationTest {
 
     @AfterEach
     void dropRole() {
-        database.execute("drop owned by flyway_shop; drop role flyway_shop");
+        database.execute("drop owned by flyway_shop cascade; drop role flyway_shop");
     }
 
     @Test
