@@ -18,6 +18,7 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.ScheduledRetries;
+import dev.fanout.spi.internal.SerialProjection;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +52,7 @@ public final class CursorReporter implements HangListener {
         if (spec != null && (spec.projection() != null || spec.transactional() != null)) {
             HandlerTimes.Kind kind =
                     spec.projection() != null ? HandlerTimes.Kind.PLAIN : HandlerTimes.Kind.TRANSACTIONAL;
+            kind = SerialProjection.isDeclaredBy(spec) ? HandlerTimes.Kind.SERIAL : kind;
             meter = node.handlerTimes().meter(new HandlerTimes.Source(child, kind, partition, spec.concurrency()));
         }
     }

@@ -31,6 +31,7 @@ import dev.fanout.spi.Lease;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.GateCommits;
+import dev.fanout.spi.internal.SerialProjection;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
@@ -152,6 +153,11 @@ final class PartitionDelivery<T> {
         TransactionalProjection<T> projection =
                 Objects.requireNonNull(childRuntime.intercepted().transactional());
         return new TransactionalDelivery<>(
-                attachment.child(), projection, invoker, store.cursors(), childRuntime.deliveryContext());
+                attachment.child(),
+                projection,
+                invoker,
+                store.cursors(),
+                childRuntime.deliveryContext(),
+                SerialProjection.isDeclaredBy(childRuntime.spec()));
     }
 }

@@ -9,6 +9,7 @@ import dev.fanout.spi.Cursors;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
+import dev.fanout.spi.internal.engine.SerialDelivery;
 import dev.fanout.spi.internal.engine.SharedTransaction;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -28,13 +29,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> the transaction handle of the store
  * @param context opened around the transaction; all events of a batch then have one tenant
+ * @param serial whether each transaction is a {@link SerialDelivery}
  */
 public record TransactionalDelivery<T>(
         String child,
         TransactionalProjection<T> projection,
         ProjectionInvoker invoker,
         Cursors<T> cursors,
-        @Nullable DeliveryContext context)
+        @Nullable DeliveryContext context,
+        boolean serial)
         implements BatchDelivery {
 
     @Override
@@ -66,7 +69,8 @@ public record TransactionalDelivery<T>(
             batch.prepareCheckpoint();
             boolean committed;
             try {
-                committed = cursors.advance(child, this::apply);
+                committed = cursors.advance(
+                        child, serial ? new SerialDelivery<T>(this::apply, batch.slice()::mayStart) : this::apply);
             } catch (StoreUnavailableException | FencedException | ForgottenException known) {
                 throw known;
             } catch (RuntimeException failure) {

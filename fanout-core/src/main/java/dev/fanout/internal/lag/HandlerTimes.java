@@ -34,6 +34,7 @@ public final class HandlerTimes {
     public enum Kind {
         PLAIN,
         TRANSACTIONAL,
+        SERIAL,
         CONSUMER
     }
 

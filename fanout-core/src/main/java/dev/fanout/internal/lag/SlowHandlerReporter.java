@@ -119,7 +119,8 @@ public final class SlowHandlerReporter {
             boolean complete = period.calls() > 0 && period.done() > 0;
             boolean idle = own != null && own.lag().events() == 0;
             next.put(meter, complete || idle || period.done() < 0 ? current : earlier);
-            if (complete && (period.running() > 0.5 || period.gaveWay())) {
+            // A partition of a serial handler spends most of its time waiting for the others.
+            if (complete && (period.running() > 0.5 || source.kind() == Kind.SERIAL || period.gaveWay())) {
                 if (consumer) {
                     reports.put(source.child(), () -> reportConsumer(source, period));
                 } else if (own != null && own.lag().age().compareTo(reportAfter) > 0) {
@@ -143,7 +144,14 @@ public final class SlowHandlerReporter {
                 .mapToDouble(partition ->
                         period.needed(partition.lag().events(), partition.lag().age()))
                 .summaryStatistics();
-        if (source.kind() == Kind.TRANSACTIONAL) {
+        if (source.kind() == Kind.SERIAL) {
+            report(
+                    source,
+                    period,
+                    "A @Transactional handler without concurrency runs one call at a time, so more partitions would not"
+                            + " help. Make it faster, or set concurrency on @FanoutHandler if its writes are safe in"
+                            + " parallel. An explicit concurrency, even of 1, counts per partition.");
+        } else if (source.kind() == Kind.TRANSACTIONAL) {
             // The busiest partition decides, because events are not spread evenly.
             String advice = advice(needed.getMax() * partitions.size(), partitions.size(), 1024, "%d partitions");
             report(
@@ -237,7 +245,11 @@ public final class SlowHandlerReporter {
         long perCall = period.nanos() / period.calls();
         String cause = PREFIX + format(perCall < 10_000_000 ? "%.2f" : "%.0f", perCall / 1e6)
                 + " ms per call, and runs " + running(source, period) + " at a time"
-                + (source.kind() == Kind.CONSUMER ? " per consumer" : " per partition");
+                + switch (source.kind()) {
+                    case CONSUMER -> " per consumer";
+                    case SERIAL -> " across all partitions and processes";
+                    default -> " per partition";
+                };
         if (period.gaveWay()) {
             cause += ", but gives way to requests because the connection pool is full";
             remedy =

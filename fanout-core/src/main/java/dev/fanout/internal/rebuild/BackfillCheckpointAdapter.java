@@ -6,6 +6,7 @@ import dev.fanout.spi.Cursors;
 import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.internal.GateCommits;
+import dev.fanout.spi.internal.engine.SerialDelivery;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -102,7 +103,7 @@ final class BackfillCheckpointAdapter<T> implements Cursors<T> {
     public boolean advance(String child, Delivery<T> delivery) throws Exception {
         compactionCheck.report();
         Advance[] steps = new Advance[2];
-        boolean committed = cursors.advance(child, tx -> {
+        Delivery<T> adapted = tx -> {
             Advance step = delivery.in(tx);
             if (step != null && compactionCheck.hasUnreportedFinding()) {
                 // The pool may have no second connection, so roll back. The next attempt reports first.
@@ -111,7 +112,12 @@ final class BackfillCheckpointAdapter<T> implements Cursors<T> {
             steps[0] = step;
             steps[1] = step == null ? null : written(step);
             return steps[1];
-        });
+        };
+        boolean committed = cursors.advance(
+                child,
+                delivery instanceof SerialDelivery<T> serial
+                        ? new SerialDelivery<>(adapted, serial.mayStart())
+                        : adapted);
         if (committed) {
             committed(steps[0], steps[1]);
         }

@@ -46,9 +46,10 @@ public @interface FanoutHandler {
     String value();
 
     /**
-     * How many calls run at once, for different entities of one partition.
+     * How many calls run at once, for different entities of one partition. A transactional handler without this attribute runs
+     * one call at a time across all partitions and processes. An explicit value, even 1, counts per partition.
      *
-     * @return 1 to 256; empty for 8, or for 1 if the handler is transactional
+     * @return 1 to 256; empty for 8, or for one call in all if the handler is transactional
      */
     String concurrency() default "";
 

@@ -5,6 +5,8 @@ import dev.fanout.FanoutException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Limits how many deliveries hold a connection while application code runs, so that connections remain for the relay,
@@ -16,6 +18,7 @@ final class DeliveryConnectionLimiter {
     private final Semaphore free;
     private final int perChild;
     private final Map<String, Semaphore> children = new ConcurrentHashMap<>();
+    private final Map<String, Lock> turns = new ConcurrentHashMap<>();
 
     DeliveryConnectionLimiter(int atOnce) {
         this.free = new Semaphore(atOnce, true);
@@ -42,6 +45,11 @@ final class DeliveryConnectionLimiter {
     void release(String child) {
         free.release();
         of(child).release();
+    }
+
+    /** Returns the lock that a serial delivery takes before its permit, so that the child uses one connection. */
+    Lock turn(String child) {
+        return turns.computeIfAbsent(child, any -> new ReentrantLock(true));
     }
 
     private Semaphore of(String child) {

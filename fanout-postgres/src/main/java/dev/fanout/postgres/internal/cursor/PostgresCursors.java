@@ -22,6 +22,7 @@ import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.internal.GateCommits;
+import dev.fanout.spi.internal.engine.SerialDelivery;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -32,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,6 +65,9 @@ public final class PostgresCursors implements Cursors<Connection> {
 
     /** How long the engine keeps starting calls in one transaction. */
     private static final Duration CALLS_START_WITHIN = Duration.ofSeconds(1);
+
+    /** Below the shortest {@code socketTimeout}, and the default time after which the server logs a lock wait. */
+    private static final long MAX_TURN_WAIT_MILLIS = 750;
 
     private final StoreContext storeContext;
     private final Platform platform;
@@ -206,11 +211,33 @@ public final class PostgresCursors implements Cursors<Connection> {
 
     @Override
     public boolean advance(String child, Delivery<Connection> delivery) throws Exception {
+        if (!(delivery instanceof SerialDelivery<Connection> serial)) {
+            return attempt(child, delivery);
+        }
+        // Partitions queue here, and processes in the server.
+        Lock turn = connectionLimiter.turn(child);
+        turn.lockInterruptibly();
+        try {
+            while (serial.mayStart().getAsBoolean()) {
+                try {
+                    return attempt(child, delivery);
+                } catch (TurnTimedOut stillBusy) {
+                    // The connection and its permit are released, so that other children get them first.
+                }
+            }
+            return false;
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    private boolean attempt(String child, Delivery<Connection> delivery) throws Exception {
         AtomicReference<@Nullable DeadlockGuard> used = new AtomicReference<>();
         connectionLimiter.acquire(child);
         try {
             return connectionRunner.<Boolean, Exception>committing(
-                    "delivering", (connection, limit, cancel) -> deliver(connection, limit, cancel, delivery, used));
+                    "delivering",
+                    (connection, limit, cancel) -> deliver(child, connection, limit, cancel, delivery, used));
         } catch (DeliveryFailed deliveryFailed) {
             throw deliveryFailed.asThrown();
         } catch (NothingToCommit nothingToCommit) {
@@ -230,6 +257,7 @@ public final class PostgresCursors implements Cursors<Connection> {
     }
 
     private boolean deliver(
+            String child,
             Connection connection,
             NetworkTimeout limit,
             BackendCancel cancel,
@@ -239,11 +267,23 @@ public final class PostgresCursors implements Cursors<Connection> {
         limit.useForEngine();
         DeadlockGuard guard = new DeadlockGuard(storeContext, platform, connection, cancel);
         used.set(guard);
-        try (NamedStatement begin = statements.prepare(connection, "cursor/begin-delivery")) {
+        boolean serial = delivery instanceof SerialDelivery;
+        try (NamedStatement begin = serial
+                ? statements.prepare(connection, "cursor/begin-delivery", "cursor/try-turn")
+                : statements.prepare(connection, "cursor/begin-delivery")) {
             begin.add(storeContext.idleTimeout());
-            ResultSet session = begin.results().skip(1).rows();
+            if (serial) {
+                begin.add(child);
+            }
+            var results = begin.results();
+            ResultSet session = results.skip(1).rows();
             session.next();
-            guard.begin(session.getInt(1), session.getLong(2));
+            int backend = session.getInt(1);
+            long deadlockTimeout = session.getLong(2);
+            if (serial && results.skip(1).number() == 0) {
+                awaitTurn(child, connection, limit);
+            }
+            guard.begin(backend, deadlockTimeout);
         }
         Duration handlerTimeout = storeContext.settings().handlerTimeout();
         limit.useForApplication(handlerTimeout);
@@ -266,6 +306,17 @@ public final class PostgresCursors implements Cursors<Connection> {
             guard.releaseSessionLocks();
         }
         return true;
+    }
+
+    private void awaitTurn(String child, Connection connection, NetworkTimeout limit)
+            throws SQLException, TurnTimedOut {
+        try (NamedStatement wait = statements.prepare(connection, "cursor/await-turn", "cursor/try-turn")) {
+            wait.add(Math.min(MAX_TURN_WAIT_MILLIS, limit.engineMillis() / 2 + 1))
+                    .add(child);
+            if (wait.results().skip(2).number() == 0) {
+                throw new TurnTimedOut();
+            }
+        }
     }
 
     private InterceptorManagedTransaction.Steps steps(
@@ -425,6 +476,11 @@ public final class PostgresCursors implements Cursors<Connection> {
                     ? SqlFailures.of("delivering", sql)
                     : thrown;
         }
+    }
+
+    /** Thrown if another process still runs a serial delivery of the child. */
+    private static final class TurnTimedOut extends Exception {
+        private static final long serialVersionUID = 1L;
     }
 
     /** Thrown to roll back a delivery that has nothing to commit. */

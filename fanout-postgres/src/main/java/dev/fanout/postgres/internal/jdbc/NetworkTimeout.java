@@ -37,6 +37,11 @@ public final class NetworkTimeout {
         return options;
     }
 
+    /** Returns the engine's timeout in milliseconds. */
+    public int engineMillis() {
+        return limit;
+    }
+
     /** Applies the engine's timeout and driver options to subsequent statements. */
     public void useForEngine() {
         options.suspend();

@@ -1,7 +1,10 @@
 -- Returns a row if the backend :pid and another one wait for each other's locks, or if one has waited :millis for the other.
+-- Ignores a session in await-turn.sql, which holds no lock that a delivery could need.
 -- Reads: pg_locks · Locks: nothing
 with waits as materialized (
-    select l.pid, l.waitstart, pg_catalog.pg_blocking_pids(l.pid) as blockers from pg_catalog.pg_locks l where not l.granted
+    select l.pid, l.waitstart, pg_catalog.pg_blocking_pids(l.pid) as blockers
+      from pg_catalog.pg_locks l
+     where not l.granted and (l.locktype, l.classid, l.objsubid) is distinct from ('advisory', 1718908021, 2)
 )
 select true
   from waits w

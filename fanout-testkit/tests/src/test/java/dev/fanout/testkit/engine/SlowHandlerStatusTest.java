@@ -5,12 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.ConsumerSpec;
+import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Rate;
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
+import dev.fanout.TransactionalProjection;
+import dev.fanout.spi.internal.SerialProjection;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.List;
@@ -53,6 +56,26 @@ class SlowHandlerStatusTest extends VirtualScene {
         arrive(18, 60);
 
         assertThat(only("late").remedy()).contains("use 5 partitions").doesNotContain("concurrency");
+    }
+
+    @Test
+    void a_serial_handler_is_told_that_partitions_do_not_help() {
+        class Serial implements TransactionalProjection<MemoryTransaction>, SerialProjection {
+            @Override
+            public Outcome apply(Event event, MemoryTransaction tx) {
+                return handle();
+            }
+
+            @Override
+            public boolean isSerial() {
+                return true;
+            }
+        }
+        start(child -> child.transactional(new Serial()));
+        arrive(18, 60);
+
+        assertThat(only("late").cause()).endsWith("runs 1 at a time across all partitions and processes");
+        assertThat(only("late").remedy()).contains("more partitions would not help", "even of 1");
     }
 
     @Test

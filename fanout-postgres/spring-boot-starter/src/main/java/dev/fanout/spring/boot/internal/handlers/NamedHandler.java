@@ -7,6 +7,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.StartRefusedException;
 import dev.fanout.TransactionalProjection;
+import dev.fanout.spi.internal.SerialProjection;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.internal.transaction.JoiningAttributeSource;
 import java.sql.Connection;
@@ -22,7 +23,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The projection of all {@link FanoutHandler} methods with one name. It obtains their beans on first use. Thread-safe. */
-final class NamedHandler implements Projection, TransactionalProjection<Connection> {
+final class NamedHandler implements Projection, TransactionalProjection<Connection>, SerialProjection {
 
     private static final String DEFAULT_CONCURRENCY = "8";
 
@@ -30,6 +31,7 @@ final class NamedHandler implements Projection, TransactionalProjection<Connecti
 
     private final HandlerMethods routes;
     private final SkippedErasures erasures;
+    private final boolean serial;
     private volatile @Nullable Map<String, Target> targets;
 
     private record Target(Object instance, HandlerMethod method, NamedMethod declared) {
@@ -59,6 +61,7 @@ final class NamedHandler implements Projection, TransactionalProjection<Connecti
         }
         this.routes = HandlerMethods.ofTypes(bean(), handlers);
         this.erasures = new SkippedErasures(bean(), routes, name(), false);
+        this.serial = shared("concurrency", FanoutHandler::concurrency, "").isEmpty();
     }
 
     /** Groups the methods of all beans by name. */
@@ -135,6 +138,11 @@ final class NamedHandler implements Projection, TransactionalProjection<Connecti
 
     boolean isTransactional() {
         return methods.get(0).transactional();
+    }
+
+    @Override
+    public boolean isSerial() {
+        return serial;
     }
 
     List<NamedMethod> methods() {
