@@ -26,6 +26,7 @@ public final class Benchmarks {
             new ManyChildrenFigure(),
             new MatchFigure(),
             new ConcurrencyFigure(),
+            new ReplicasFigure(),
             new IsolationFigure(),
             new DelayFigure(),
             new QueueFigure(),

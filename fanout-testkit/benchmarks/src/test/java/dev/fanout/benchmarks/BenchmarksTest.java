@@ -95,6 +95,7 @@ class BenchmarksTest {
                         "fanout.cost",
                         "match.flat",
                         "concurrency.ratio",
+                        "replicas.ratio",
                         "isolation.p99",
                         "delay.idle",
                         "delay.heap",
