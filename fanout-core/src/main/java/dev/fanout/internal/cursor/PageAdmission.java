@@ -121,8 +121,8 @@ final class PageAdmission {
     private long choose(List<LogRecord> page, Mode mode, List<LogRecord> chosen) {
         MemoryBudget budget = delivery.memoryBudget;
         double load = mode == Mode.FILL ? 1 : MAX_LOAD;
-        double records = load * budget.maxBatchRecords() - window.unsettled();
-        double bytes = load * budget.maxBatchBytes() - (double) window.unsettledBytes();
+        double records = load * budget.maxBatchRecords() - window.firstAttempts();
+        double bytes = load * budget.maxBatchBytes() - (double) window.firstAttemptBytes();
         boolean hasFailures = mode != Mode.RETRY && delivery.retryTracker.size() > 0;
         Map<Object, Integer> counts = new HashMap<>();
         for (LogRecord record : window.unknown(page)) {
@@ -138,7 +138,7 @@ final class PageAdmission {
                             && counts.merge(entity, 1, Integer::sum) + window.unsettled(entity) > ENOUGH_PER_ENTITY)) {
                 skipped.skipEntity(record);
             } else if (mode == Mode.QUIET_TENANTS
-                    && counts.merge(tenant, 1, Integer::sum) + window.unsettled(tenant)
+                    && counts.merge(tenant, 1, Integer::sum) + window.firstAttempts(tenant)
                             > Math.max(1, budget.maxBatchRecords() / NOISY_DIVISOR)) {
                 skipped.skipTenant(record);
             } else if (!chosen.isEmpty() && (chosen.size() >= records || record.size() > bytes)) {

@@ -161,7 +161,7 @@ final class WindowReader {
                 .toList();
         for (long entity : due) {
             Range range = skipped.of(entity);
-            if (range != null && (window.retriesFromLog() == 0 || window.load() <= OVERFULL)) {
+            if (range != null && (window.retriesFromLog() == 0 || window.retryLoad() < HALF_FULL)) {
                 // A latest-only child must get the newest event.
                 long last = delivery.childRuntime.latestOnly() ? range.last() : range.first();
                 advanced |= readAgain(List.of(range), last, Mode.RETRY);
@@ -188,7 +188,7 @@ final class WindowReader {
     private boolean isWanted(Range range, Mode mode) {
         Long entity = range.entityNo();
         if (entity == null) {
-            return mode != Mode.QUIET_TENANTS || window.unsettled(range.tenant()) == 0;
+            return mode != Mode.QUIET_TENANTS || window.firstAttempts(range.tenant()) == 0;
         }
         return window.unsettled(entity) == 0
                 && !window.isRedelivering(entity)
@@ -242,8 +242,9 @@ final class WindowReader {
         int limit = pageSizer.records();
         int bytes = pageSizer.bytes();
         if (mode == Mode.FILL) {
-            limit = Math.max(1, Math.min(limit, delivery.memoryBudget.maxBatchRecords() - window.unsettled()));
-            bytes = (int) Math.max(1, Math.min(bytes, delivery.memoryBudget.maxBatchBytes() - window.unsettledBytes()));
+            limit = Math.max(1, Math.min(limit, delivery.memoryBudget.maxBatchRecords() - window.firstAttempts()));
+            bytes = (int)
+                    Math.max(1, Math.min(bytes, delivery.memoryBudget.maxBatchBytes() - window.firstAttemptBytes()));
         }
         Log.Slab read = log.read(front, limit, bytes);
         List<LogRecord> page = read.records();

@@ -54,6 +54,9 @@ public final class Slot {
     /** Whether an operator has requeued the event, which then precedes the scheduled retries. */
     boolean isRequested;
 
+    /** Whether the slot was admitted for a retry or a redelivery, and so counts as {@link Window#retryLoad}. */
+    boolean isRetry;
+
     private int retries;
     private int failedAttempts;
 

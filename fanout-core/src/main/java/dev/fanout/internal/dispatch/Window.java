@@ -28,6 +28,8 @@ import java.util.function.LongBinaryOperator;
  * <p>This class applies the gate. A record whose version is not above its entity's last applied version is not
  * delivered, and a record of a parked entity is parked too.
  *
+ * <p>First attempts and retries have separate memory limits, so that retries never keep new events out.
+ *
  * <p>Thread-safe, and the dispatcher uses the same lock. Only the worker's thread admits, evicts, parks and saves.
  */
 public final class Window {
@@ -49,9 +51,12 @@ public final class Window {
     private final List<Slot> unsaved = new ArrayList<>();
     private final List<Blocked> blocked = new ArrayList<>();
     private final List<Freed> unblocked = new ArrayList<>();
+    private final Map<String, Integer> retriesByTenant = new HashMap<>();
     private long highestPosition;
     private int unsettled;
     private long unsettledBytes;
+    private int retryRecords;
+    private long retryBytes;
     private long unsavedBytes;
     private long settledCount;
     private boolean urgent;
@@ -93,7 +98,7 @@ public final class Window {
             if (slot.disposition == Disposition.PENDING && (isGated || isParked)) {
                 slot.disposition = isGated ? Disposition.GATED : Disposition.PARKED;
             }
-            slot.forEach(one -> enter(entity, one));
+            slot.forEach(one -> enter(entity, one, retry));
             if (entity.waiting.isEmpty() && slot.disposition == Disposition.PENDING) {
                 entity.retry = retry || (entity.running && entity.retry);
                 touched.add(entity);
@@ -103,7 +108,8 @@ public final class Window {
         touched.forEach(this::schedule);
     }
 
-    private void enter(EntityQueue entity, Slot slot) {
+    private void enter(EntityQueue entity, Slot slot, boolean retry) {
+        slot.isRetry = retry;
         if (slot.isRedelivery()) {
             entity.redeliveredVersion =
                     Math.max(entity.redeliveredVersion, slot.record.event().version());
@@ -119,6 +125,12 @@ public final class Window {
         unsettled += change;
         unsettledBytes += (long) change * slot.record.size();
         ready.count(entity.tenant, change);
+        if (slot.isRetry) {
+            retryRecords += change;
+            retryBytes += (long) change * slot.record.size();
+            retriesByTenant.merge(entity.tenant, change, Integer::sum);
+            retriesByTenant.remove(entity.tenant, 0);
+        }
     }
 
     private void enqueue(EntityQueue entity, Slot slot) {
@@ -379,19 +391,23 @@ public final class Window {
         return unsaved.size() >= memoryBudget.maxBatchRecords() || unsavedBytes >= memoryBudget.maxBatchBytes();
     }
 
-    /** Returns the memory of the unsettled events, in batches. */
+    /** Returns the memory of the unsettled first attempts, in batches. */
     public synchronized double load() {
+        return batches(firstAttempts(), firstAttemptBytes());
+    }
+
+    /** Returns the memory of the unsettled retries and redeliveries, in batches. */
+    public synchronized double retryLoad() {
+        return batches(retryRecords, retryBytes);
+    }
+
+    private double batches(int records, long bytes) {
         return Math.max(
-                (double) unsettled / memoryBudget.maxBatchRecords(),
-                (double) unsettledBytes / memoryBudget.maxBatchBytes());
+                (double) records / memoryBudget.maxBatchRecords(), (double) bytes / memoryBudget.maxBatchBytes());
     }
 
     public synchronized int unsettled() {
         return unsettled;
-    }
-
-    public synchronized long unsettledBytes() {
-        return unsettledBytes;
     }
 
     public synchronized int unsettled(long entityNo) {
@@ -399,8 +415,16 @@ public final class Window {
         return entity == null ? 0 : entity.unsettled;
     }
 
-    public synchronized int unsettled(String tenant) {
-        return ready.events(tenant);
+    public synchronized long firstAttemptBytes() {
+        return unsettledBytes - retryBytes;
+    }
+
+    public synchronized int firstAttempts() {
+        return unsettled - retryRecords;
+    }
+
+    public synchronized int firstAttempts(String tenant) {
+        return ready.events(tenant) - retriesByTenant.getOrDefault(tenant, 0);
     }
 
     /** Returns whether an entity has an event that is not saved. */
