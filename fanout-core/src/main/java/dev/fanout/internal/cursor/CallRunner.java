@@ -98,6 +98,7 @@ final class CallRunner<T> {
         int wanted = delivery.childRuntime.latestOnly() ? entities : window.unsettled();
         int permits = throttle.acquire(wait > 0 ? 0 : wanted);
         dispatcher.permit(permits);
+        dispatcher.setPoolLimited(pool.isLimited());
         if (wait > 0 || permits == 0) {
             pool.withdraw();
             return wait > 0 ? new NextStep(wait, true) : throttle.nextStep();

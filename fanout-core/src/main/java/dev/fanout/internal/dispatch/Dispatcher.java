@@ -59,6 +59,7 @@ public final class Dispatcher {
     private final RetryTracker retryTracker;
     private final Platform platform;
     private final Queue<Call> failed = new ArrayDeque<>();
+    private final RetryShare retryShare = new RetryShare();
 
     private int running;
     private int oldestFailures;
@@ -69,6 +70,7 @@ public final class Dispatcher {
     private boolean sampledLast;
     private int samples;
     private boolean wantsSample;
+    private volatile boolean poolLimited;
 
     /** The tenant that was left out of the last call, and gets the next. */
     private @Nullable String trailingTenant;
@@ -110,6 +112,7 @@ public final class Dispatcher {
                 takeFirstAttempts(call, limit);
             }
             call.entities.forEach(window::unqueue);
+            retryShare.started(call);
             budget.started(turn, call.entities.size(), now);
             permits -= permits == Integer.MAX_VALUE ? 0 : call.slots.size();
             running++;
@@ -126,7 +129,10 @@ public final class Dispatcher {
         if (window.retries.stream().anyMatch(EntityQueue::isRequested)) {
             budget.skipRetryPause();
         }
-        return pausing > 0 ? Turn.WAIT : budget.next(window.ready.entities() > 0, !window.retries.isEmpty(), now);
+        boolean hasFirst = window.ready.entities() > 0;
+        boolean yields = retryShare.isUsedUp(permits != Integer.MAX_VALUE, poolLimited, now)
+                && budget.next(hasFirst, false, now) == Turn.FIRST_ATTEMPT;
+        return pausing > 0 ? Turn.WAIT : budget.next(hasFirst, !yields && !window.retries.isEmpty(), now);
     }
 
     /** Parked entities take turns with the others, which hold the cursor back. */
@@ -259,6 +265,7 @@ public final class Dispatcher {
                 oldestFailures = succeeded ? 0 : oldestFailures + (evidence == Evidence.FAILURE ? 1 : 0);
             }
             budget.ended(call.turn, call.entities.size(), evidence, window.ready.entities() > 0, call.begun, now);
+            retryShare.ended(call, now);
             sizer.record(call.slots.size(), call.settled, result, call.begun, now);
             if (failure == null) {
                 release(call, () -> {});
@@ -353,6 +360,11 @@ public final class Dispatcher {
             pausing -= call.pauses ? 1 : 0;
             then.run();
         }
+    }
+
+    /** Sets whether the connection pool admits fewer calls than there are threads. */
+    public void setPoolLimited(boolean limited) {
+        poolLimited = limited;
     }
 
     /** Sets how many more events may be taken, and returns the former number. {@link Integer#MAX_VALUE} is no limit. */
