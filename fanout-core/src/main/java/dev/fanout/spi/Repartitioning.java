@@ -4,6 +4,7 @@ package dev.fanout.spi;
 import dev.fanout.InstanceSpec;
 import dev.fanout.InstanceSpec.Start;
 import java.time.Instant;
+import java.util.Set;
 
 /**
  * Changes the number of partitions that a stream publishes to.
@@ -80,6 +81,23 @@ public interface Repartitioning {
      * @return whether this call moved the attachment; false also if it has ended or is in another set
      */
     boolean pass(Layout.Attachment attachment, int set);
+
+    /**
+     * Assigns the parked entities of a sealed partition to their partitions in the next set, if only requeue and discard
+     * requests keep the attachment from {@linkplain #pass passing}. The requests stay pending there. The store moves nothing
+     * if the lease is lost, and may skip locked entities. The default returns false, so the requests finish first.
+     *
+     * @param lease the lease of the partition
+     * @param attachment the attachment
+     * @param set the index of the set that the attachment reads
+     * @param partition the partition
+     * @param busy the numbers of the entities to leave, because the caller may be delivering their events
+     * @return whether the attachment has finished the set, apart from requests
+     * @since 0.7.0
+     */
+    default boolean handOverParked(Lease lease, Layout.Attachment attachment, int set, int partition, Set<Long> busy) {
+        return false;
+    }
 
     /**
      * Rejects a new queue instance that would start in a partition set that its queue has passed.

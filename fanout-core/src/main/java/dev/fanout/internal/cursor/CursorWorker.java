@@ -143,6 +143,11 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         handle.signal();
     }
 
+    /** Sets the index of the sealed partition set that the child reads, or -1 if it reads the current set. */
+    public void setSealedSet(int set) {
+        delivery.sealedSet = set;
+    }
+
     /** Signals that {@link CursorContext#erasures()} has risen. */
     public void onErasure() {
         handle.signal();

@@ -14,6 +14,7 @@ import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Parked;
 import dev.fanout.spi.Parked.Request;
 import dev.fanout.spi.Parked.Wish;
+import dev.fanout.spi.Store;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -37,6 +38,9 @@ import org.jspecify.annotations.Nullable;
 final class ParkedRedelivery {
 
     private static final int FIRST_PAGE = 8;
+
+    /** Beyond this many batches of retries, only one request per thread is admitted. A page has an event of any size. */
+    private static final double MAX_LOAD = 0.5;
 
     private final PartitionDelivery<?> delivery;
     private final Attachment attachment;
@@ -92,13 +96,21 @@ final class ParkedRedelivery {
     void load() {
         requested.set(false);
         try {
+            if (handOver()) {
+                return;
+            }
             int room = delivery.dispatcher.retryRoom();
             List<Request> requests = parked.requests(attachment, delivery.cursorState.partition(), room);
             Set<Long> open = requests.stream().map(Request::entityNo).collect(Collectors.toSet());
             executions.keySet().removeIf(entity -> !open.contains(entity) && !window.contains(entity));
             TimeSlice time = delivery.slice.separate();
-            for (Request request : requests) {
+            for (int i = 0; i < requests.size(); i++) {
+                Request request = requests.get(i);
                 long entity = request.entityNo();
+                if (i >= delivery.threads && window.retryLoad() >= MAX_LOAD && !window.contains(entity)) {
+                    executions.remove(entity);
+                    continue;
+                }
                 Execution execution = executions.computeIfAbsent(entity, any -> new Execution(request));
                 if (!request.equals(execution.request)) {
                     window.withdrawRedelivery(entity);
@@ -113,6 +125,26 @@ final class ParkedRedelivery {
             request();
             throw failure;
         }
+    }
+
+    /**
+     * Leaves the requests to the next partition set, if a repartition waits for nothing else. An entity follows only when
+     * its last call is checkpointed, so that the next owner neither overtakes nor repeats that call.
+     */
+    private boolean handOver() {
+        int set = delivery.sealedSet;
+        Store<?> store = delivery.store.store();
+        if (set < 0 || store == null) {
+            return false;
+        }
+        Set<Long> busy = executions.keySet().stream().filter(window::contains).collect(Collectors.toSet());
+        if (!store.repartitioning()
+                .handOverParked(delivery.lease, attachment, set, delivery.cursorState.partition(), busy)) {
+            return false;
+        }
+        executions.keySet().retainAll(busy);
+        busy.forEach(window::evict);
+        return true;
     }
 
     private void load(Execution execution, int bytes) {

@@ -45,6 +45,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PartitionDelivery<T> {
 
+    final Lease lease;
     final Attachment attachment;
     final ChildRuntime<T> childRuntime;
     final CursorStoreAccess<T> store;
@@ -70,6 +71,9 @@ final class PartitionDelivery<T> {
     /** Whether each transaction stores only its gate, and the cursor follows. See {@link GateCommits}. */
     final boolean commitsGates;
 
+    /** The index of the partition set that the child reads, if a repartition has sealed it; otherwise -1. */
+    volatile int sealedSet = -1;
+
     PartitionDelivery(
             Lease lease,
             Attachment attachment,
@@ -78,6 +82,7 @@ final class PartitionDelivery<T> {
             ChildRuntime<T> child,
             CursorContext context) {
         ChildSpec<T> spec = child.spec();
+        this.lease = lease;
         this.attachment = attachment;
         this.childRuntime = child;
         this.store = store;

@@ -174,6 +174,8 @@ final class LocalCursors<T> {
             StreamPartition partition = worker.partition();
             long behind = survey.heads().getOrDefault(partition, 0L) - worker.position();
             node.config().listener().lag(worker.child(), partition.partition(), Math.max(0, behind));
+            worker.setSealedSet(
+                    survey.layout().barriers().getOrDefault(worker.attachment().no(), -1));
             if (survey.asked().contains(new Asked(worker.attachment().no(), partition.partition()))) {
                 worker.parkedRequestArrived();
             }

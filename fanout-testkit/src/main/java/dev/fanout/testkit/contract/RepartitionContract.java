@@ -4,6 +4,7 @@ package dev.fanout.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.abort;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.InstanceSpec;
 import dev.fanout.Queue.State;
@@ -227,6 +228,29 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
         store.parked().request(child("search"), Optional.empty(), Wish.REQUEUE);
 
         assertThat(repartitioning.pass(child("search"), 0)).isFalse();
+    }
+
+    @Test
+    void only_the_owner_hands_over_a_pending_requeue_and_only_without_a_call() {
+        long entity = parkLastRecord().entityNo();
+        Attachment search = child("search");
+        Lease former = take("child/search/0");
+        Lease owner = take("child/search/0");
+        store.parked().request(search, Optional.empty(), Wish.REQUEUE);
+        assertThat(repartitioning.handOverParked(owner, search, 0, 0, Set.of())).isFalse();
+        repartitioning.repartition("assets", 8);
+
+        assumeTrue(repartitioning.handOverParked(owner, search, 0, 0, Set.of(entity)), "optional operation");
+        repartitioning.handOverParked(former, search, 0, 0, Set.of());
+        assertThat(repartitioning.pass(search, 0)).isFalse();
+
+        assertThat(repartitioning.handOverParked(owner, search, 0, 0, Set.of())).isTrue();
+        assertThat(store.parked().requests(search, 0, 9)).isEmpty();
+        assertThat(repartitioning.pass(search, 0)).isTrue();
+        assertThat(store.parked().requests(search, partitionOf("c"), 9)).hasSize(1);
+        assertThat(store.parked().events(search, entity, 9, 1_000))
+                .extracting(LogRecord::position)
+                .containsExactly(3 - Repartitioning.MOVED);
     }
 
     @Test

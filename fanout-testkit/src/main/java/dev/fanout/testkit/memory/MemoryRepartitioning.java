@@ -4,9 +4,11 @@ package dev.fanout.testkit.memory;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.PartitionSet;
+import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases;
 import dev.fanout.spi.Repartitioning;
 import dev.fanout.spi.StreamPartition;
+import java.util.Set;
 import java.util.function.LongToIntFunction;
 import java.util.stream.IntStream;
 
@@ -46,8 +48,28 @@ final class MemoryRepartitioning implements Repartitioning {
     @Override
     public boolean pass(Attachment attachment, int set) {
         // A call that changes nothing must not flush asynchronous commits.
+        return nodeConnection.read(() -> mayPass(attachment, set))
+                && nodeConnection.write(() -> mayPass(attachment, set) && move(attachment, set));
+    }
+
+    @Override
+    public boolean handOverParked(Lease lease, Attachment attachment, int set, int partition, Set<Long> busy) {
         return nodeConnection.read(() -> hasFinished(attachment, set))
-                && nodeConnection.write(() -> hasFinished(attachment, set) && move(attachment, set));
+                && nodeConnection.write(() -> {
+                    boolean finished = hasFinished(attachment, set);
+                    if (finished && database.leases.isOwned(lease)) {
+                        database.parked.handOver(
+                                attachment, partition, busy, partitioner(database, attachment, set + 1));
+                    }
+                    return finished;
+                });
+    }
+
+    private boolean mayPass(Attachment attachment, int set) {
+        return hasFinished(attachment, set)
+                && partitions(database.layout.layout().reading(attachment))
+                        .mapToObj(partition -> new Leases.Asked(attachment.no(), partition))
+                        .noneMatch(database.parked.partitionsWithRequests()::contains);
     }
 
     private boolean hasFinished(Attachment attachment, int set) {
@@ -63,8 +85,7 @@ final class MemoryRepartitioning implements Repartitioning {
         return database.cursors.cursor(attachment, partition).position() >= head
                 && database.queues.behind(attachment.no(), partition).stream()
                         .noneMatch(behind -> behind.position() < head
-                                && database.queues.instance(behind.instance()).isPresent())
-                && !database.parked.partitionsWithRequests().contains(new Leases.Asked(attachment.no(), partition));
+                                && database.queues.instance(behind.instance()).isPresent());
     }
 
     private boolean move(Attachment attachment, int set) {
@@ -80,14 +101,17 @@ final class MemoryRepartitioning implements Repartitioning {
 
     /** Makes an attachment read a partition set, and moves its parked and blocked entities there. */
     static void enter(MemoryDatabase database, Attachment attachment, int set) {
-        Layout.Stream stream = database.layout.stream(attachment.stream()).orElseThrow();
-        LongToIntFunction partitionOf =
-                entity -> stream.partition(database.entities.name(entity).orElseThrow(), stream.set(set));
+        LongToIntFunction partitionOf = partitioner(database, attachment, set);
         database.layout.setReading(attachment, set);
         database.parked.move(attachment, partitionOf);
         database.queues
                 .instances(attachment.child())
                 .forEach(instance -> database.queues.blocks.move(instance.no(), partitionOf));
+    }
+
+    private static LongToIntFunction partitioner(MemoryDatabase database, Attachment attachment, int set) {
+        Layout.Stream stream = database.layout.stream(attachment.stream()).orElseThrow();
+        return entity -> stream.partition(database.entities.name(entity).orElseThrow(), stream.set(set));
     }
 
     private static IntStream partitions(PartitionSet set) {

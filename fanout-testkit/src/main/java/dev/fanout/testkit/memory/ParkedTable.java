@@ -132,6 +132,16 @@ final class ParkedTable {
         }
     }
 
+    /** Reassigns the entities of a partition that are not busy, and leaves their events to {@link #move}. */
+    void handOver(Layout.Attachment attachment, int partition, Set<Long> busy, LongToIntFunction partitionOf) {
+        for (ParkedRow row : rows(attachment).toList()) {
+            long entity = row.parkedKey().entity();
+            if (row.partition() == partition && !busy.contains(entity)) {
+                undoLog.put(entities, row.parkedKey(), row.in(partitionOf.applyAsInt(entity)));
+            }
+        }
+    }
+
     /** Deletes the rows of ended attachments. */
     long sweep(IntPredicate ended) {
         return undoLog.removeIf(entities, parkedKey -> ended.test(parkedKey.attachment()))

@@ -7,12 +7,14 @@ import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.Layout;
+import dev.fanout.spi.Lease;
 import dev.fanout.spi.Repartitioning;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Adds partition sets to streams, and moves attachments past their barriers. Each change is one durable transaction
@@ -89,13 +91,13 @@ public final class PostgresRepartitioning implements Repartitioning {
     @Override
     public boolean pass(Layout.Attachment attachment, int set) {
         String what = "passing the barrier of " + attachment.child();
-        if (!connectionRunner.autocommit(what, connection -> isAtBarrier(connection, attachment, set))) {
+        if (!connectionRunner.autocommit(what, connection -> isAtBarrier(connection, attachment, set, true))) {
             return false;
         }
         String channel = storeContext.channelNames().released();
         return connectionRunner.<Boolean, RuntimeException>transaction(what, connection -> {
             lockBarrier(connection, attachment, set);
-            if (!isAtBarrier(connection, attachment, set)) {
+            if (!isAtBarrier(connection, attachment, set, true)) {
                 return false;
             }
             String child = enterNextSet(connection, attachment, set);
@@ -108,11 +110,34 @@ public final class PostgresRepartitioning implements Repartitioning {
         });
     }
 
-    private boolean isAtBarrier(Connection connection, Layout.Attachment attachment, int set) throws SQLException {
+    @Override
+    public boolean handOverParked(Lease lease, Layout.Attachment attachment, int set, int partition, Set<Long> busy) {
+        return connectionRunner.autocommit("handing over the parked entities of " + attachment.child(), connection -> {
+            if (!isAtBarrier(connection, attachment, set, false)) {
+                return false;
+            }
+            try (NamedStatement call =
+                    statements.prepare(connection, "jdbc/plan-by-index", "cluster/hand-over-parked")) {
+                call.set("attachment", attachment.no())
+                        .set("set_index", set)
+                        .set("partition", partition)
+                        .set("busy", busy.stream().mapToLong(Long::longValue).toArray())
+                        .set("resource", lease.resource())
+                        .set("token", lease.token())
+                        .set("node", lease.node());
+                call.execute();
+            }
+            return true;
+        });
+    }
+
+    private boolean isAtBarrier(Connection connection, Layout.Attachment attachment, int set, boolean withRequests)
+            throws SQLException {
         try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "cluster/is-at-barrier")) {
             call.set("attachment", attachment.no())
                     .set("epoch", attachment.epoch())
-                    .set("set_index", set);
+                    .set("set_index", set)
+                    .set("with_requests", withRequests);
             try (ResultSet row = call.results().skip(1).rows()) {
                 return row.next() && row.getBoolean(1);
             }

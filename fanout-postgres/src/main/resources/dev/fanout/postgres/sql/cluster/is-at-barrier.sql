@@ -1,5 +1,5 @@
 -- Returns whether an attachment has finished the sealed partition set that it reads: its cursors and lagging queue instances are at the
--- end of each partition, and no requeue or discard is pending there.
+-- end of each partition, and, if :with_requests is true, no requeue or discard is pending there.
 -- Reads: attachment, stream; cursor and log, one backward probe of the primary key per partition; queue_behind by a range of the
 --   primary key; queue_instance by primary key; parked_entity by parked_entity_wish · Locks: nothing
 with sealed as materialized (
@@ -12,7 +12,8 @@ select coalesce(pg_catalog.bool_and(
                             where b.attachment = p.attachment and b.partition = p.partition and b.position < h.head
                               and i.removed_at is null offset 0)
            and not exists (select from ${schema}.parked_entity e
-                            where e.attachment = p.attachment and e.partition = p.partition and e.wish is not null offset 0)), false)
+                            where :with_requests::boolean
+                              and e.attachment = p.attachment and e.partition = p.partition and e.wish is not null offset 0)), false)
   from sealed p
  cross join lateral (select coalesce((select l.position + 1 from ${schema}.log l
                                        where l.stream = p.stream and l.partition = p.partition
