@@ -338,6 +338,17 @@ public enum ProblemKind {
             A child lacks events, because nodes filtered what [another release
             accepts](changing-streams.md#change-a-filter).
             Remedy: Finish the rollout and rebuild, unless you rolled back for good. Then run `fanout resolve`."""),
+    NAME_CONFLICT(Rule.ERROR_BUT_HEALTHY, """
+            Running processes declare [different handlers with one name](changing-streams.md#use-a-name-in-one-service).
+            Remedy: Rename the handler that was added last, or finish the rollout."""),
+    HANDLER_DETACHED(Rule.ERROR_BUT_HEALTHY, """
+            A running process declares a `@FanoutHandler` that was detached or renamed.
+            Remedy: Call `children().attach(name)` in that process, or rename or remove the handler."""),
+    EVENTS_NOT_ROUTED(Rule.ERROR_BUT_HEALTHY, """
+            A `@FanoutHandler` has missed events that went [only to other
+            streams](changing-streams.md#add-or-remove-an-entity-type).
+            Remedy: Upgrade the publisher, or declare the handler's stream in it. If you intend this, set the handler's
+            `stream`. Then run `fanout resolve`."""),
     ITEMS_UNHANDLED(Rule.ERROR_BUT_HEALTHY, """
             In the last day, items became dead because no running release handles their types.
             Remedy: Deploy the handler and requeue, unless you removed it on purpose. Then run `fanout resolve`."""),
