@@ -10,7 +10,9 @@ import dev.fanout.StreamSpec;
 import dev.fanout.spi.Appends.Route;
 import dev.fanout.spi.DeclarationChanges;
 import dev.fanout.spi.Layout;
+import dev.fanout.spi.internal.engine.HandlerDeclarations;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +22,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The routing table for appends: maps entity types and stream names to the stored streams that this process declares.
@@ -33,7 +36,7 @@ public final class AppendRoutingTable {
     private final Map<String, TargetStreams> byType = new HashMap<>();
     private final Set<String> deleted = new TreeSet<>();
 
-    /** The streams that an append is routed to, and their names. */
+    /** The streams that an append is routed to, and the names of those that this process declares. */
     public record TargetStreams(List<Layout.Stream> streams, Set<String> names) {
 
         private static final TargetStreams NOWHERE = of(List.of());
@@ -80,6 +83,22 @@ public final class AppendRoutingTable {
                 .forEach(type ->
                         routingTable.byType.computeIfAbsent(type, key -> routingTable.streamsForType(key, declared)));
         return routingTable;
+    }
+
+    /** Builds the routes like {@link #refresh(List, Layout)}, and adds those that the handlers of other processes need. */
+    public static AppendRoutingTable refresh(List<StreamSpec> declared, Layout layout, HandlerDeclarations handlers) {
+        AppendRoutingTable table = refresh(declared, layout);
+        for (String followed : handlers.followedTypes()) {
+            table.byType.computeIfPresent(
+                    followed,
+                    (type, own) -> new TargetStreams(
+                            Stream.concat(own.streams().stream(), handlers.routes().apply(type, layout).stream())
+                                    .distinct()
+                                    .sorted(Comparator.comparing(Layout.Stream::name))
+                                    .toList(),
+                            own.names()));
+        }
+        return table;
     }
 
     private void add(StreamSpec spec) {

@@ -72,6 +72,7 @@ public final class FilterRollout {
     private volatile Layout layout = new Layout(List.of(), List.of());
     private volatile List<Node> alive = List.of();
     private volatile Set<Set<String>> reviewed = Set.of();
+    private volatile Set<String> contested = Set.of();
     private volatile Runnable onChange = () -> {};
 
     /** A filter that starts to run is awaited anew, because its node has yet to join. */
@@ -117,9 +118,19 @@ public final class FilterRollout {
         }
         Set<Set<String>> advertised = nodes.stream().map(Node::children).collect(Collectors.toSet());
         if (!stopping && !advertised.equals(reviewed)) {
-            read(children.all()).forEach(Rollout::review);
+            List<Rollout> rollouts = read(children.all());
+            rollouts.forEach(Rollout::review);
+            contested = rollouts.stream()
+                    .filter(Rollout::isContested)
+                    .map(rollout -> rollout.child)
+                    .collect(Collectors.toSet());
             reviewed = advertised;
         }
+    }
+
+    /** Returns the children for which this node and another live node each name an event type that the other rejects. */
+    Set<String> contested() {
+        return contested;
     }
 
     /** Makes the next survey review the histories, to find a note that was written while this node joined. */
@@ -203,6 +214,15 @@ public final class FilterRollout {
             }
             accepting.forEach(other -> noteMissed(other, type));
             return true;
+        }
+
+        boolean isContested() {
+            return others.stream()
+                    .anyMatch(other -> rejectsTypeOf(own, other) && rejectsTypeOf(other, own) && isLive(child, other));
+        }
+
+        private static boolean rejectsTypeOf(DeclaredFilter filter, DeclaredFilter other) {
+            return !other.declarative().types().stream().allMatch(filter.declarative()::passesType);
         }
 
         private boolean isNewer(DeclaredFilter other) {

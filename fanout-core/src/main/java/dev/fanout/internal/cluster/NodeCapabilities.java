@@ -46,6 +46,7 @@ public final class NodeCapabilities {
     private volatile Set<String> withUnknownFilters = Set.of();
     private volatile Set<String> replaced = Set.of();
     private volatile Set<String> proposedDelays = Set.of();
+    private volatile Set<String> handlers = Set.of();
     private volatile Set<String> superseded = Set.of();
     private volatile Set<String> declaredInstances = Set.of();
 
@@ -80,6 +81,7 @@ public final class NodeCapabilities {
         shadowAudits.forEach(audit -> names.add(auditCapability(audit)));
         names.addAll(declaredInstances);
         names.addAll(proposedDelays);
+        names.addAll(handlers);
         childRegistry.all().forEach(child -> names.addAll(DeclaredRates.capabilities(child)));
         childRegistry.all().stream()
                 .filter(child -> ProjectionCapabilities.generations(child) != null && names.contains(child.name()))
@@ -110,6 +112,11 @@ public final class NodeCapabilities {
     /** Sets the capabilities, starting with {@code ~}, that name declared delays which wait to be stored. */
     void proposedDelays(Set<String> capabilities) {
         proposedDelays = Set.copyOf(capabilities);
+    }
+
+    /** Sets the capabilities that identify this process's handlers, including those that it leaves to other nodes. */
+    public void handlers(Set<String> capabilities) {
+        handlers = capabilities;
     }
 
     /** Sets the children that this node leaves to nodes with another filter. */

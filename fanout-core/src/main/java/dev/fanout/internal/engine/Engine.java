@@ -11,6 +11,7 @@ import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.append.AppendRoutingTable;
 import dev.fanout.internal.cluster.DelayRollout;
 import dev.fanout.internal.cluster.FilterRollout;
+import dev.fanout.internal.cluster.HandlerMonitor;
 import dev.fanout.internal.cluster.NodeCapabilities;
 import dev.fanout.internal.consumer.ConsumerManager;
 import dev.fanout.internal.consumer.DeclaredInstances;
@@ -70,6 +71,7 @@ public final class Engine<T> {
     private final ChildRegistry<T> childRegistry;
     private final NodeCapabilities nodeCapabilities;
     private final FilterRollout filterRollout;
+    private final HandlerMonitor handlerMonitor;
     private final DelayRollout delayRollout;
     private final RateLimiter rateLimiter;
     private final DeclaredInstances declaredInstances;
@@ -136,6 +138,8 @@ public final class Engine<T> {
         this.opening = new WorkerRunner(platform, new OpenWorker(), databaseOutageTracker);
         this.recovery = new EmptiedSchemaRecovery(store, engineConfig.settings().reconcileInterval(), this::reopen);
         this.filterRollout = new FilterRollout(store, childRegistry, nodeCapabilities, engineConfig.settings());
+        this.handlerMonitor = new HandlerMonitor(store, engineConfig, filterRollout);
+        nodeCapabilities.handlers(handlerMonitor.capabilities());
         this.delayRollout = new DelayRollout(store, childRegistry, nodeCapabilities, engineConfig.settings());
         this.declaredInstances = new DeclaredInstances(
                 store,
@@ -161,6 +165,10 @@ public final class Engine<T> {
         notificationRouter.onPublished(subscriptions::wake);
         notificationRouter.waiterRegistry().onApplied(consumerManager::enqueued);
         openOrKeepTrying(Duration.ofNanos(Math.max(0, OPEN_TIMEOUT.minus(waited).toNanos())));
+        if (engineConfig.handlers().addsRoute()) {
+            // Processes that only append are not registered, so none can confirm that it has read the route.
+            boolean unused = platform.await(new CompletableFuture<>(), LayoutCache.ROUTE_PROPAGATION);
+        }
     }
 
     private void openOrKeepTrying(Duration maxWait) {
@@ -284,6 +292,7 @@ public final class Engine<T> {
             recovery.run(true);
             nodeCapabilities.refresh();
             filterRollout.starting();
+            handlerMonitor.starting();
             layoutCache.current(null).ifPresent(this::run);
         }
     }
@@ -300,6 +309,7 @@ public final class Engine<T> {
                     childRegistry,
                     nodeCapabilities,
                     filterRollout,
+                    handlerMonitor,
                     delayRollout,
                     rateLimiter,
                     declaredInstances,

@@ -32,6 +32,7 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Limits;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.engine.BuilderAccess;
+import dev.fanout.spi.internal.engine.HandlerDeclarations;
 import dev.fanout.spi.internal.engine.PeriodicWork;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -65,6 +66,7 @@ public final class EngineBuilder<T> implements BuilderAccess.Declarations {
     private final List<Upcaster> upcasters = new ArrayList<>();
     private final List<BuilderAccess.Completion> completions = new ArrayList<>();
     private @Nullable DeliveryContext deliveryContext;
+    private HandlerDeclarations handlers = HandlerDeclarations.NONE;
     private Settings settings = Settings.defaults();
     private LagLimits lagLimits = LagLimits.defaults();
     private @Nullable Codec codec;
@@ -126,6 +128,11 @@ public final class EngineBuilder<T> implements BuilderAccess.Declarations {
     @Override
     public void beforeBuild(BuilderAccess.Completion completion) {
         completions.add(completion);
+    }
+
+    @Override
+    public void handlers(HandlerDeclarations value) {
+        handlers = value;
     }
 
     private Optional<Layout> storedLayout() {
@@ -213,7 +220,8 @@ public final class EngineBuilder<T> implements BuilderAccess.Declarations {
                 deliveryContext,
                 shadowAudits,
                 auditSources,
-                periodicWork);
+                periodicWork,
+                handlers);
         children.values().forEach(engineConfig::childFilter);
         AuditDefinition.checkAll(engineConfig, store);
         return new Engine<>(store, engineConfig, waited);

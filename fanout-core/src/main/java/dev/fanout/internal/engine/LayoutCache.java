@@ -33,18 +33,27 @@ final class LayoutCache<T> {
     /** Maximum age of the routes in a process without a node. */
     private static final long ROUTES_MAX_AGE = TimeUnit.SECONDS.toNanos(10);
 
+    /** Maximum age of routes that follow the stored layout. Longer than the default interval between a node's surveys. */
+    private static final long FOLLOWED_MAX_AGE = TimeUnit.MILLISECONDS.toNanos(1500);
+
+    /** The time after which every process uses a new route. Includes half a second for a survey's response. */
+    static final long ROUTE_PROPAGATION = FOLLOWED_MAX_AGE + TimeUnit.MILLISECONDS.toNanos(500);
+
     private final Store<T> store;
     private final EngineConfig<T> engineConfig;
     private final Platform platform;
 
     private volatile @Nullable CachedLayout cached;
     private volatile @Nullable AppendRoutingTable routingTable;
+    private volatile @Nullable CachedRoutes followed;
     private volatile long routesAt;
     private volatile long refreshedAt;
     private final AtomicBoolean refreshing = new AtomicBoolean();
     private Set<String> deleted = Set.of();
 
     private record CachedLayout(Layout layout, long at) {}
+
+    private record CachedRoutes(AppendRoutingTable table, long at) {}
 
     LayoutCache(Store<T> store, EngineConfig<T> engineConfig) {
         this.store = store;
@@ -54,8 +63,10 @@ final class LayoutCache<T> {
 
     /** Stores the layout that opening the store returned. */
     void opened(Layout layout) {
-        routingTable = AppendRoutingTable.of(engineConfig.streams(), layout);
+        AppendRoutingTable table = checkedRoutes(layout);
+        routingTable = table;
         routesAt = platform.nanoTime();
+        followed = new CachedRoutes(table, routesAt);
         refreshedAt = routesAt;
         cached = new CachedLayout(layout, routesAt);
         engineConfig.streams().forEach(spec -> logIfRepartitioned(spec, layout));
@@ -87,6 +98,7 @@ final class LayoutCache<T> {
     /** Forces the next lookup to reload the layout, and the next append to refresh the routes. */
     void invalidate() {
         expire();
+        followed = null;
         routesAt = platform.nanoTime() - ROUTES_MAX_AGE - 1;
         refreshedAt = routesAt;
     }
@@ -118,7 +130,11 @@ final class LayoutCache<T> {
     AppendRoutingTable routingTable(T tx, @Nullable LocalNode<T> node, List<Append> batch) {
         AppendRoutingTable last = routingTable;
         if (last == null) {
-            return AppendRoutingTable.of(engineConfig.streams(), readLayout(tx));
+            return checkedRoutes(readLayout(tx));
+        }
+        if (!engineConfig.handlers().followedTypes().isEmpty()
+                && (node == null || platform.nanoTime() - node.surveyedAt() > FOLLOWED_MAX_AGE)) {
+            return followedRoutes(tx, last);
         }
         Layout surveyed = node == null ? null : node.layout();
         if (surveyed != null
@@ -139,6 +155,34 @@ final class LayoutCache<T> {
             refreshIfDue();
         }
         return last;
+    }
+
+    private AppendRoutingTable checkedRoutes(Layout layout) {
+        AppendRoutingTable declared = AppendRoutingTable.of(engineConfig.streams(), layout);
+        return engineConfig.handlers().followedTypes().isEmpty() ? declared : buildRoutes(layout);
+    }
+
+    /** MUST NOT refresh in the background: the first append after an idle period would miss a new handler's stream. */
+    private AppendRoutingTable followedRoutes(T tx, AppendRoutingTable last) {
+        long now = platform.nanoTime();
+        CachedRoutes routes = followed;
+        if (routes == null || now - routes.at() > FOLLOWED_MAX_AGE) {
+            routes = new CachedRoutes(
+                    store.appends()
+                            .layout(tx)
+                            .filter(this::isComplete)
+                            .map(this::buildRoutes)
+                            .orElse(last),
+                    now);
+            followed = routes;
+            routingTable = routes.table();
+        }
+        return routes.table();
+    }
+
+    private boolean isComplete(Layout layout) {
+        return engineConfig.streams().stream()
+                .allMatch(stream -> layout.stream(stream.name()).isPresent());
     }
 
     private boolean isOld() {
@@ -171,8 +215,7 @@ final class LayoutCache<T> {
     /** Keeps the routes while a declared stream is missing: after a restore, a node is about to register it again. */
     private boolean refresh() {
         Layout layout = store.leases().survey().layout();
-        boolean complete = engineConfig.streams().stream()
-                .allMatch(stream -> layout.stream(stream.name()).isPresent());
+        boolean complete = isComplete(layout);
         if (complete) {
             routingTable = buildRoutes(layout);
         }
@@ -180,7 +223,7 @@ final class LayoutCache<T> {
     }
 
     private AppendRoutingTable buildRoutes(Layout layout) {
-        AppendRoutingTable now = AppendRoutingTable.refresh(engineConfig.streams(), layout);
+        AppendRoutingTable now = AppendRoutingTable.refresh(engineConfig.streams(), layout, engineConfig.handlers());
         warnDeleted(now.deleted());
         return now;
     }

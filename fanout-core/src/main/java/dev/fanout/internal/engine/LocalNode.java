@@ -10,6 +10,7 @@ import dev.fanout.internal.audit.AuditWorker;
 import dev.fanout.internal.await.WaiterRegistry;
 import dev.fanout.internal.cluster.DelayRollout;
 import dev.fanout.internal.cluster.FilterRollout;
+import dev.fanout.internal.cluster.HandlerMonitor;
 import dev.fanout.internal.cluster.LeasableResources;
 import dev.fanout.internal.cluster.Membership;
 import dev.fanout.internal.cluster.NodeCapabilities;
@@ -62,6 +63,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     private final ChildRegistry<T> childRegistry;
     private final NodeCapabilities nodeCapabilities;
     private final FilterRollout filterRollout;
+    private final HandlerMonitor handlerMonitor;
     private final DelayRollout delayRollout;
     private final RateLimiter rateLimiter;
     private final Membership membership;
@@ -81,6 +83,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     private final WorkerRunner contendedTimers;
 
     private volatile LeasableResources<T> leasableResources;
+    private volatile long surveyedAt;
     private final AtomicBoolean stale = new AtomicBoolean();
     private final AtomicBoolean stopRequested = new AtomicBoolean();
     private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
@@ -91,6 +94,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
             ChildRegistry<T> childRegistry,
             NodeCapabilities nodeCapabilities,
             FilterRollout filterRollout,
+            HandlerMonitor handlerMonitor,
             DelayRollout delayRollout,
             RateLimiter rateLimiter,
             DeclaredInstances declaredInstances,
@@ -107,6 +111,9 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         this.childRegistry = childRegistry;
         this.nodeCapabilities = nodeCapabilities;
         this.filterRollout = filterRollout;
+        this.handlerMonitor = handlerMonitor;
+        // The first layout comes from a cache, so it does not count as recent.
+        this.surveyedAt = platform.nanoTime() - LayoutCache.ROUTE_PROPAGATION;
         this.delayRollout = delayRollout;
         this.rateLimiter = rateLimiter;
         this.recovery = recovery;
@@ -281,6 +288,10 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         return leasableResources.layout();
     }
 
+    long surveyedAt() {
+        return surveyedAt;
+    }
+
     /** Triggers a heartbeat and a reconciliation after the children or this node's capabilities have changed. */
     void changed() {
         heartbeat.signal();
@@ -428,6 +439,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
 
     @Override
     public void onSurvey(Survey survey, List<Node> alive) {
+        long received = platform().nanoTime();
         boolean over = survey.incarnation().over();
         if (recovery.run(over) && over) {
             // Keeps the layout, by which appends are routed.
@@ -444,6 +456,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         }
         leasableResources = leasableResources.of(
                 survey.layout(), childRegistry.all(), survey.incarnation().no());
+        surveyedAt = received;
         if (nodeCapabilities.replaced(leasableResources.replaced())) {
             changed();
         }
@@ -460,6 +473,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         cursors.onSurvey(survey);
         housekeeping.scheduleRetries();
         housekeeping.executeRebuildRequests(survey.requestedRebuilds());
+        handlerMonitor.onSurvey(survey, alive, leasableResources.replaced());
     }
 
     @Override

@@ -17,6 +17,7 @@ import dev.fanout.internal.append.FanoutInterceptorChain;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.upcast.Upcasters;
+import dev.fanout.spi.internal.engine.HandlerDeclarations;
 import dev.fanout.spi.internal.engine.PeriodicWork;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +53,8 @@ public record EngineConfig<T>(
         @Nullable DeliveryContext deliveryContext,
         Map<String, Audit> shadowAudits,
         Map<String, AuditSource> auditSources,
-        Map<String, PeriodicWork> periodicWork) {
+        Map<String, PeriodicWork> periodicWork,
+        HandlerDeclarations handlers) {
 
     /** Copies the collections. */
     public EngineConfig {

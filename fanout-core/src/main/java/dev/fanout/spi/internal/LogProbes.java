@@ -4,7 +4,9 @@ package dev.fanout.spi.internal;
 import dev.fanout.spi.Frontier;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.StreamPartition;
+import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 
 /** Checks the outbox and the log without reading payloads. Each check is one read-only statement. */
 public interface LogProbes {
@@ -14,4 +16,12 @@ public interface LogProbes {
 
     /** Returns whether the log holds each of the records at its position, with the same event and publication time. */
     boolean containsAll(StreamPartition partition, List<LogRecord> records);
+
+    /**
+     * Returns whether a range of positions holds an event of one of the types that was not appended to {@code stream}.
+     *
+     * @param to the end of the range, exclusive
+     * @param since events that were appended earlier do not count
+     */
+    boolean hasUnrouted(StreamPartition partition, long from, long to, Set<String> types, int stream, Instant since);
 }

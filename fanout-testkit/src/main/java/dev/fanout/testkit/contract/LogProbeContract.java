@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.fanout.spi.Frontier;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.internal.LogProbes;
+import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -56,5 +58,22 @@ abstract class LogProbeContract<T> extends AttachmentFixture<T> {
                                 first.size(),
                                 records.get(1).event())))
                 .noneMatch(changed -> probes.containsAll(assets(0), List.of(changed, records.get(2))));
+    }
+
+    @Test
+    void an_unrouted_event_counts_only_within_the_range_types_and_time() throws Exception {
+        publishThree();
+        LogRecord last = read(assets(0)).get(2);
+        Set<String> types = Set.of(last.event().type());
+        Instant at = last.event().occurredAt();
+        int own = assets(0).stream();
+
+        assertThat(probes.hasUnrouted(assets(0), 2, 3, types, own + 1, at)).isTrue();
+        assertThat(probes.hasUnrouted(assets(0), 2, 3, types, own, at)).isFalse();
+        assertThat(probes.hasUnrouted(assets(0), 2, 2, types, own + 1, at)).isFalse();
+        assertThat(probes.hasUnrouted(assets(0), 2, 3, Set.of("other"), own + 1, at))
+                .isFalse();
+        assertThat(probes.hasUnrouted(assets(0), 2, 3, types, own + 1, at.plusMillis(1)))
+                .isFalse();
     }
 }

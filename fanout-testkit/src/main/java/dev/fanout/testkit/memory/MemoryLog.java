@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -157,5 +158,16 @@ final class MemoryLog implements Log, LogHeads, LogProbes {
                 .mapToLong(LogRecord::position)
                 .findFirst()
                 .orElse(from);
+    }
+
+    @Override
+    public boolean hasUnrouted(
+            StreamPartition partition, long from, long to, Set<String> types, int stream, Instant since) {
+        return nodeConnection.read(() -> database.log.from(partition, from).stream()
+                .takeWhile(row -> row.position() < to)
+                .map(LogTable.LogRow::event)
+                .anyMatch(event -> types.contains(event.facts().type())
+                        && !event.streams().contains(stream)
+                        && !event.occurredAt().isBefore(since)));
     }
 }

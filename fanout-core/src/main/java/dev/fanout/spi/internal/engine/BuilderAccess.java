@@ -25,6 +25,9 @@ public final class BuilderAccess {
 
         /** Adds a step that runs when the engine is built, before the declarations are validated. */
         void beforeBuild(Completion completion);
+
+        /** Sets the application's handlers. */
+        void handlers(HandlerDeclarations handlers);
     }
 
     /** Adds declarations that depend on all the others. */
@@ -52,5 +55,10 @@ public final class BuilderAccess {
     /** Adds a last step to a {@code FanoutBuilder}. */
     public static void beforeBuild(Object builder, Completion completion) {
         Objects.requireNonNull(declarations).apply(builder).beforeBuild(completion);
+    }
+
+    /** Sets the handlers of a {@code FanoutBuilder}. */
+    public static void handlers(Object builder, HandlerDeclarations handlers) {
+        Objects.requireNonNull(declarations).apply(builder).handlers(handlers);
     }
 }

@@ -9,7 +9,9 @@ import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.LogProbes;
 import java.sql.ResultSet;
+import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 
 /** Implements {@link LogProbes} on PostgreSQL. */
 public final class PostgresLogProbes implements LogProbes {
@@ -53,6 +55,23 @@ public final class PostgresLogProbes implements LogProbes {
                         .set("stream", partition.stream())
                         .set("partition", partition.partition());
                 return call.results().skip(1).number() == records.size();
+            }
+        });
+    }
+
+    @Override
+    public boolean hasUnrouted(
+            StreamPartition partition, long from, long to, Set<String> types, int stream, Instant since) {
+        return storeContext.connectionRunner().autocommit("checking the routes of events", connection -> {
+            try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", "log/count-unrouted")) {
+                call.set("stream", partition.stream())
+                        .set("partition", partition.partition())
+                        .set("from_position", from)
+                        .set("to_position", to)
+                        .set("types", types.toArray(String[]::new))
+                        .set("expected_stream", stream)
+                        .set("since", since.toString());
+                return call.results().skip(1).number() > 0;
             }
         });
     }

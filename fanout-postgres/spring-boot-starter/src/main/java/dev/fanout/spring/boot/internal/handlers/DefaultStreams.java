@@ -6,7 +6,10 @@ import dev.fanout.HistoryPolicy;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
 import dev.fanout.spi.Layout;
+import dev.fanout.spi.internal.engine.HandlerDeclarations;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,6 +30,8 @@ final class DefaultStreams {
     private final List<StreamSpec> declared;
     private final Layout stored;
     private final @Nullable FanoutException unreadable;
+    private final Set<String> followed = new HashSet<>();
+    private boolean addsRoute;
 
     /**
      * Reads the stored layout.
@@ -52,6 +57,7 @@ final class DefaultStreams {
     /** Returns the stream that a handler reads, and declares it if necessary. */
     String streamOf(NamedHandler handler) {
         if (!handler.stream().isEmpty()) {
+            noteRoutes(handler.stream(), handler.entities());
             return handler.stream();
         }
         SortedSet<String> entities = handler.entities();
@@ -68,7 +74,41 @@ final class DefaultStreams {
                             "handler '" + handler.name() + "' reads stream '" + name + "', which does not carry all of "
                                     + entities + "; add them to fanout.streams." + name + ".entities");
         }
+        noteRoutes(name, entities);
         return name;
+    }
+
+    /** Notes whether running processes may be appending one of the types to other streams only. */
+    private void noteRoutes(String name, Set<String> entities) {
+        for (String entity : entities) {
+            List<Layout.Stream> known = storedCarriers(entity, stored);
+            addsRoute |= streams.containsKey(name)
+                    && streams.get(name).entityTypes().contains(entity)
+                    && known.stream().anyMatch(stream -> !stream.name().equals(name))
+                    && known.stream().noneMatch(stream -> stream.name().equals(name) && hasChildren(stream, stored));
+        }
+    }
+
+    /** Returns the declarations for the engine, after all handlers and entity types have their streams. */
+    HandlerDeclarations declarations(String application, List<HandlerDeclarations.Handler> handlers) {
+        return new HandlerDeclarations(application, handlers, Set.copyOf(followed), this::routes, addsRoute);
+    }
+
+    /** Returns the undeclared streams that get a type's events. Handlers stay on a default stream when the application declares another. */
+    private List<Layout.Stream> routes(String entity, Layout layout) {
+        boolean carried = !carriers(Set.of(entity)).isEmpty();
+        return storedCarriers(entity, layout).stream()
+                .filter(stream -> !isDeclared(stream.name()))
+                .filter(stream -> !carried || (isDefault(stream) && hasChildren(stream, layout)))
+                .toList();
+    }
+
+    private static boolean isDefault(Layout.Stream stream) {
+        return stream.entityTypes().stream().map(DefaultStreams::nameOf).anyMatch(stream.name()::equals);
+    }
+
+    private static boolean hasChildren(Layout.Stream stream, Layout layout) {
+        return layout.attachments().stream().anyMatch(child -> child.stream() == stream.no());
     }
 
     private String select(NamedHandler handler) {
@@ -78,7 +118,19 @@ final class DefaultStreams {
             names = carriers(Set.of(first));
         }
         if (names.isEmpty()) {
-            names = storedCarriers(first).stream().map(Layout.Stream::name).toList();
+            List<Layout.Stream> known = storedCarriers(first, stored);
+            // Of several default streams, prefer one that running processes already append all the types to.
+            names = known.stream()
+                    .filter(DefaultStreams::isDefault)
+                    .min(Comparator.comparing((Layout.Stream stream) ->
+                                    !stream.entityTypes().containsAll(handler.entities()))
+                            .thenComparing(stream -> !stream.name().equals(nameOf(first)))
+                            .thenComparing(Layout.Stream::no))
+                    .map(List::of)
+                    .orElse(known)
+                    .stream()
+                    .map(Layout.Stream::name)
+                    .toList();
         }
         if (names.size() > 1 && !names.contains(nameOf(first))) {
             throw handler.bean()
@@ -104,18 +156,11 @@ final class DefaultStreams {
         if (!carried && !useDefaults) {
             return;
         }
-        List<Layout.Stream> known = storedCarriers(entity);
-        for (Layout.Stream stream : known) {
-            // Handlers stay on the default stream when the application later declares another.
-            boolean inUse = stream.name().equals(nameOf(entity))
-                    && stored.attachments().stream().anyMatch(child -> child.stream() == stream.no());
-            if ((!carried || inUse) && !isDeclared(stream.name())) {
-                declare(stream.name(), Set.of(entity));
-            }
-        }
+        followed.add(entity);
+        routes(entity, stored).forEach(stream -> declare(stream.name(), Set.of(entity)));
         boolean routed = streams.values().stream()
                 .anyMatch(stream -> stream.entityTypes().contains(entity));
-        if (!routed && known.isEmpty() && !isDeclared(nameOf(entity))) {
+        if (!routed && storedCarriers(entity, stored).isEmpty() && !isDeclared(nameOf(entity))) {
             declare(nameOf(entity), Set.of(entity));
         }
     }
@@ -152,7 +197,7 @@ final class DefaultStreams {
                 .toList();
     }
 
-    private List<Layout.Stream> storedCarriers(String entity) {
+    private static List<Layout.Stream> storedCarriers(String entity, Layout stored) {
         return stored.streams().stream()
                 .filter(stream -> stream.entityTypes().contains(entity)
                         && stored.feeding(stream).isEmpty())

@@ -12,6 +12,7 @@ import dev.fanout.Filter;
 import dev.fanout.StartRefusedException;
 import dev.fanout.spi.internal.MisspelledTypes;
 import dev.fanout.spi.internal.engine.BuilderAccess;
+import dev.fanout.spi.internal.engine.HandlerDeclarations;
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutCustomizer;
 import dev.fanout.spring.boot.FanoutProjection;
@@ -197,7 +198,22 @@ public final class HandlerRegistry
                     handler.bean().attribute("stream", defaults.streamOf(handler), child::of),
                     owners));
             entities.forEach(entity -> defaults.carry(entity, useDefaults));
+            BuilderAccess.handlers(
+                    builder,
+                    defaults.declarations(
+                            properties.getProperty("spring.application.name", ""),
+                            handlers.stream().map(HandlerRegistry::describe).toList()));
         });
+    }
+
+    private static HandlerDeclarations.Handler describe(NamedHandler handler) {
+        List<String> classes = handler.methods().stream()
+                .map(method -> method.bean().type().getName())
+                .distinct()
+                .sorted()
+                .toList();
+        return new HandlerDeclarations.Handler(
+                handler.name(), classes.toString(), handler.stream().isEmpty() ? handler.entities() : Set.of());
     }
 
     private boolean receivesEvents() {

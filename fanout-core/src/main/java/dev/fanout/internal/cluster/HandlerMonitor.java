@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.cluster;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.Status.Problem;
+import dev.fanout.internal.topology.DeclaredFilter;
+import dev.fanout.internal.topology.EngineConfig;
+import dev.fanout.internal.topology.Filters;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Leases.Node;
+import dev.fanout.spi.Leases.Survey;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.spi.internal.engine.HandlerDeclarations.Handler;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * Reports why a handler of this process does not receive its events. Each survey renews the reports, so they end with their cause
+ * or with this node. Not thread-safe.
+ *
+ * <p>A node advertises each handler as {@code #handler(name classes filter application)}, with fingerprints in the middle.
+ */
+public final class HandlerMonitor {
+
+    private final Store<?> store;
+    private final FilterRollout filters;
+    private final Duration validity;
+    private final UnroutedEventMonitor unrouted;
+    private final Map<String, Origin> origins = new TreeMap<>();
+    private final Set<String> unattached = new HashSet<>();
+    private List<Problem> reported = List.of();
+
+    private record Origin(String code, String filter, String application) {
+
+        /** Applications with different names may share a handler's code, and two releases of one application may differ in it. */
+        boolean isOtherService(Origin other) {
+            return application.equals(other.application)
+                    ? application.isEmpty() && !code.equals(other.code)
+                    : !code.equals(other.code) || !filter.equals(other.filter);
+        }
+    }
+
+    public HandlerMonitor(Store<?> store, EngineConfig<?> config, FilterRollout filters) {
+        this.store = store;
+        this.filters = filters;
+        this.validity = config.settings().leaseLength().plus(config.settings().reconcileInterval());
+        this.unrouted = new UnroutedEventMonitor(store);
+        for (Handler handler : config.handlers().handlers()) {
+            ChildSpec<?> child = config.children().stream()
+                    .filter(one -> one.name().equals(handler.name()))
+                    .findAny()
+                    .orElseThrow();
+            DeclaredFilter filter = DeclaredFilter.of(child);
+            origins.put(
+                    handler.name(),
+                    new Origin(
+                            Filters.fingerprint(handler.code()),
+                            filter.fingerprint(),
+                            config.handlers().application()));
+            unrouted.watch(handler, filter.declarative().types());
+        }
+    }
+
+    /** Returns the capabilities to advertise. */
+    public Set<String> capabilities() {
+        Set<String> all = new HashSet<>();
+        origins.forEach(
+                (name, own) -> all.add(prefix(name) + own.code() + " " + own.filter() + " " + own.application() + ")"));
+        return all;
+    }
+
+    private static String prefix(String handler) {
+        return "#handler(" + handler + " ";
+    }
+
+    /** Notes that the handlers expect every event from now on. */
+    public void starting() {
+        unrouted.starting();
+    }
+
+    /**
+     * Updates the reports.
+     *
+     * @param replaced the children that are attached differently than this process declares them
+     */
+    public void onSurvey(Survey survey, List<Node> alive, Set<String> replaced) {
+        List<Problem> found = new ArrayList<>();
+        Set<String> shared = new TreeSet<>(filters.contested());
+        origins.forEach((name, own) -> {
+            if (advertised(name, alive).stream().anyMatch(own::isOtherService)) {
+                shared.add(name);
+            }
+            if (survey.layout().attachment(name).isPresent() && !replaced.contains(name)) {
+                unattached.remove(name);
+            } else if (!unattached.add(name)) { // after a restore, one survey precedes the new attachment
+                found.add(detached(name, survey.layout()));
+            }
+        });
+        shared.forEach(name -> found.add(conflict(name, alive)));
+        reported.stream()
+                .filter(old -> !found.contains(old))
+                .forEach(old -> store.distances().resolve(old.kind(), old.subject()));
+        reported = found;
+        found.forEach(problem -> store.distances().report(problem, validity));
+        unrouted.onSurvey(survey);
+    }
+
+    private static List<Origin> advertised(String handler, List<Node> alive) {
+        String prefix = prefix(handler);
+        return alive.stream()
+                .flatMap(node -> node.children().stream())
+                .filter(text -> text.startsWith(prefix))
+                .map(text -> text.substring(prefix.length(), text.length() - 1).split(" ", 3))
+                .map(parts -> new Origin(parts[0], parts[1], parts[2]))
+                .toList();
+    }
+
+    private static Problem conflict(String name, List<Node> alive) {
+        Set<String> applications = advertised(name, alive).stream()
+                .map(Origin::application)
+                .filter(application -> !application.isEmpty())
+                .collect(Collectors.toCollection(TreeSet::new));
+        return ProblemKind.NAME_CONFLICT.problem(
+                name,
+                "running processes" + (applications.isEmpty() ? "" : " of " + applications)
+                        + " declare different handlers named '" + name
+                        + "'. These share one position, so one misses events",
+                "If they are two services, rename the handler in the one that added it last, and deploy that."
+                        + " If they are two releases, finish the rollout.");
+    }
+
+    private static Problem detached(String name, Layout layout) {
+        String remedy = layout.attachment(name).isPresent()
+                ? "Restart the process, because the name now belongs to a child of another stream or kind."
+                : layout.renamedFrom(name)
+                        .map(now -> "Deploy it as '" + now.child() + "', or call children().rename(\"" + now.child()
+                                + "\", \"" + name + "\").")
+                        .orElse("Call children().attach(\"" + name
+                                + "\") in that process, or deploy the handler under a new name."
+                                + " If it is obsolete, remove it.");
+        return ProblemKind.HANDLER_DETACHED.problem(
+                name, "a running process declares this handler, but it was detached or renamed", remedy);
+    }
+}

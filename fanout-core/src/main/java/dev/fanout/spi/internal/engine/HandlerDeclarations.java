@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spi.internal.engine;
+
+import dev.fanout.spi.Layout;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiFunction;
+
+/**
+ * What the engine needs to know of an application whose streams a framework selects.
+ *
+ * @param application the application's name, or the empty string
+ * @param followedTypes the entity types whose routes follow the stored layout
+ * @param routes returns the stored streams that such a type is appended to, besides the declared ones
+ * @param addsRoute whether a handler needs a route that running processes have yet to read
+ */
+public record HandlerDeclarations(
+        String application,
+        List<Handler> handlers,
+        Set<String> followedTypes,
+        BiFunction<String, Layout, List<Layout.Stream>> routes,
+        boolean addsRoute) {
+
+    /** The value for an application that declares all its streams and children itself. */
+    public static final HandlerDeclarations NONE =
+            new HandlerDeclarations("", List.of(), Set.of(), (type, layout) -> List.of(), false);
+
+    /**
+     * A child that was declared as a handler.
+     *
+     * @param code identifies the classes that implement it
+     * @param entityTypes the types whose events it expects from every publisher; empty if it names its stream
+     */
+    public record Handler(String name, String code, Set<String> entityTypes) {}
+}

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import static dev.fanout.spring.boot.internal.handlers.Services.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.Append;
+import dev.fanout.Status.Problem;
+import dev.fanout.Status.Severity;
+import dev.fanout.spring.boot.internal.handlers.Services.Audit;
+import dev.fanout.spring.boot.internal.handlers.Services.Confirm;
+import dev.fanout.spring.boot.internal.handlers.Services.InvoiceMail;
+import dev.fanout.spring.boot.internal.handlers.Services.Ledger;
+import dev.fanout.spring.boot.internal.handlers.Services.Order;
+import dev.fanout.spring.boot.internal.handlers.Services.OrderMail;
+import dev.fanout.spring.boot.internal.handlers.Services.OtherOrderMail;
+import dev.fanout.spring.boot.internal.handlers.Services.Service;
+import dev.fanout.spring.boot.internal.handlers.Services.WiderMail;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs handlers beside older releases and other services. */
+@FanoutTest
+@Tag("long")
+class DeclaredHandlerTest {
+
+    private final Services services;
+
+    DeclaredHandlerTest(TestDatabase database) {
+        services = new Services(database);
+    }
+
+    @AfterEach
+    void stopServices() {
+        services.close();
+    }
+
+    private static List<Order> orders() {
+        return IntStream.range(0, 20).mapToObj(id -> new Order("" + id)).toList();
+    }
+
+    private static void awaitProblems(Service service, String... kinds) {
+        eventually()
+                .untilAsserted(() ->
+                        assertThat(service.problems()).extracting(Problem::kind).containsExactly(kinds));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"fanout.append-only=false", "fanout.append-only=true", "fanout.streams.orders.entities=order"})
+    void a_new_handler_of_two_entity_types_receives_what_an_older_process_publishes(String property) {
+        Service old = services.start("shop", List.of(Confirm.class), property);
+        Service next = services.start("shop", List.of(Confirm.class, Audit.class));
+
+        old.publish(orders());
+
+        eventually().untilAsserted(() -> assertThat(next.received(Audit.class)).containsAll(orders()));
+        awaitProblems(next);
+    }
+
+    @Test
+    void an_ordinary_handler_can_be_added_to_two_handlers_of_two_entity_types() {
+        Service old = services.start("shop", List.of(Audit.class, Ledger.class));
+        Service next = services.start("shop", List.of(Audit.class, Ledger.class, Confirm.class));
+
+        old.publish(orders());
+
+        eventually()
+                .untilAsserted(() -> assertThat(next.received(Confirm.class)).containsAll(orders()));
+    }
+
+    @Test
+    void events_of_a_publisher_with_fixed_routes_are_reported_until_they_are_resolved() throws Exception {
+        Service fixed =
+                services.start("old", List.of(), "fanout.streams.order.entities=order", "fanout.append-only=true");
+        Service next = services.start("shop", List.of(Audit.class));
+
+        Applications.append(fixed.context(), Append.to("order", "1").event("order.changed", new Order("1")));
+        services.stop(fixed);
+
+        awaitProblems(next, "events_not_routed");
+        next.fanout().resolve("events_not_routed", "audit");
+        awaitProblems(next);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"shop, billing, false", "shop, billing, true", "'', '', true", "app, app, false"})
+    void two_services_with_one_handler_name_both_show_an_error(String one, String other, boolean sameEvents) {
+        Service first = services.start(one, List.of(OrderMail.class));
+        Service second = services.start(other, List.of(sameEvents ? OtherOrderMail.class : InvoiceMail.class));
+
+        awaitProblems(first, "name_conflict");
+        awaitProblems(second, "name_conflict");
+        assertThat(first.problems().get(0).severity()).isEqualTo(Severity.ERROR);
+
+        services.stop(second);
+        awaitProblems(first);
+        first.publish(orders());
+        eventually()
+                .untilAsserted(() -> assertThat(first.received(OrderMail.class)).containsAll(orders()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_wider_handler_or_a_renamed_application_is_no_conflict(boolean renamed) {
+        services.start("shop", List.of(OrderMail.class));
+        Service next = services.start(
+                renamed ? "store" : "shop", List.of(renamed ? OrderMail.class : WiderMail.class, Confirm.class));
+
+        next.publish(orders());
+
+        eventually()
+                .untilAsserted(() -> assertThat(next.received(Confirm.class)).containsAll(orders()));
+        assertThat(next.problems()).isEmpty();
+    }
+
+    @Test
+    void a_detached_handler_is_reported_until_it_is_attached() {
+        Service shop = services.start("shop", List.of(Confirm.class));
+
+        shop.fanout().children().detach("confirm");
+        awaitProblems(shop, "handler_detached");
+
+        shop.fanout().children().attach("confirm");
+        awaitProblems(shop);
+    }
+}
