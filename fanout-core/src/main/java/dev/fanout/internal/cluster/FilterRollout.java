@@ -128,7 +128,7 @@ public final class FilterRollout {
         }
     }
 
-    /** Returns the children for which this node and another live node each name an event type that the other rejects. */
+    /** Returns the children for which this node and another live node have no event type in common. */
     Set<String> contested() {
         return contested;
     }
@@ -218,11 +218,13 @@ public final class FilterRollout {
 
         boolean isContested() {
             return others.stream()
-                    .anyMatch(other -> rejectsTypeOf(own, other) && rejectsTypeOf(other, own) && isLive(child, other));
+                    .anyMatch(other ->
+                            rejectsAllTypesOf(own, other) && rejectsAllTypesOf(other, own) && isLive(child, other));
         }
 
-        private static boolean rejectsTypeOf(DeclaredFilter filter, DeclaredFilter other) {
-            return !other.declarative().types().stream().allMatch(filter.declarative()::passesType);
+        private static boolean rejectsAllTypesOf(DeclaredFilter filter, DeclaredFilter other) {
+            Set<String> types = other.declarative().types();
+            return !types.isEmpty() && types.stream().noneMatch(filter.declarative()::passesType);
         }
 
         private boolean isNewer(DeclaredFilter other) {
