@@ -3,6 +3,7 @@ package dev.fanout.internal.cluster;
 
 import dev.fanout.spi.Leases.Node;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -13,12 +14,15 @@ import java.util.stream.Collectors;
  * node's monotonic clock, so a wall-clock jump cannot affect the result.
  * <p>MUST use the lease length of the observed node: that node keeps working for its own lease length, however short
  * the observer's is.
+ * <p>Nodes advertise their <em>verdicts</em>: which counter of which node stood still for a lease length. A node that has
+ * just started adopts them. Otherwise it would leave its share of the work to a dead node for another lease length.
  */
 final class FailureDetector {
 
     private record LastHeartbeat(long heartbeat, long at, long leaseNanos) {}
 
     private Map<Long, LastHeartbeat> seen = new HashMap<>();
+    private Set<Long> reportedDead = Set.of();
 
     /** Records the heartbeats of a survey, and drops nodes that are no longer listed. */
     void update(List<Node> nodes, long now) {
@@ -34,11 +38,31 @@ final class FailureDetector {
                             : before);
         }
         seen = current;
+        reportedDead = new HashSet<>();
+        for (Node node : nodes) {
+            String verdict = verdict(node.no(), node.heartbeat());
+            if (nodes.stream().anyMatch(other -> other.children().contains(verdict))) {
+                reportedDead.add(node.no());
+            }
+        }
+    }
+
+    /** Returns the verdicts on other nodes that this node has reached by its own clock. */
+    Set<String> verdicts(long self, long now) {
+        return seen.entrySet().stream()
+                .filter(entry -> entry.getKey() != self && now - entry.getValue().at >= entry.getValue().leaseNanos)
+                .map(entry -> verdict(entry.getKey(), entry.getValue().heartbeat))
+                .collect(Collectors.toSet());
+    }
+
+    /** Ends with a parenthesis, so that no release shows it as a child. */
+    private static String verdict(long node, long heartbeat) {
+        return "#dead(" + node + ":" + heartbeat + ")";
     }
 
     boolean isAlive(long node, long now) {
         LastHeartbeat last = seen.get(node);
-        return last != null && now - last.at < last.leaseNanos;
+        return last != null && now - last.at < last.leaseNanos && !reportedDead.contains(node);
     }
 
     /** Returns the nodes without a heartbeat for more than 6 lease lengths, which no node can still consider alive. */

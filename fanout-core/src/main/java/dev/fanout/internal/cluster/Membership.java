@@ -11,6 +11,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
@@ -38,6 +39,8 @@ public final class Membership implements Worker {
     private volatile long reused = -1;
     private volatile boolean withdrawn;
     private volatile Runnable joined = () -> {};
+    private volatile Runnable beatSoon = () -> {};
+    private volatile Set<String> verdicts = Set.of();
 
     /**
      * Creates a member that has not joined yet.
@@ -62,7 +65,11 @@ public final class Membership implements Worker {
     @Override
     public NextStep step() {
         long begun = platform.nanoTime();
-        Set<String> capabilities = withdrawn ? Set.of() : children.get();
+        Set<String> capabilities = new TreeSet<>();
+        if (!withdrawn) {
+            capabilities.addAll(children.get());
+            capabilities.addAll(verdicts);
+        }
         if (node >= 0 && node != reused && leases.beat(node)) {
             // MUST precede the renewal, or a worker could see an expired lease as safe.
             if (platform.nanoTime() - renewed >= settings.leaseLength().toNanos()) {
@@ -97,6 +104,20 @@ public final class Membership implements Worker {
     /** Sets the action to run whenever the node joins or its capabilities change. */
     public void onJoined(Runnable action) {
         joined = action;
+    }
+
+    /** Sets the action that requests an early heartbeat, which advertises a new verdict. */
+    public void onVerdict(Runnable action) {
+        beatSoon = action;
+    }
+
+    /** Advertises the verdicts of this node's {@link FailureDetector} together with its capabilities. */
+    void advertise(Set<String> current) {
+        boolean isNew = !verdicts.containsAll(current);
+        verdicts = current;
+        if (isNew) {
+            beatSoon.run();
+        }
     }
 
     /** Returns this node's number, or empty before it has joined. */

@@ -251,6 +251,7 @@ public final class Reconciler implements Worker, LeaseGuard {
         Survey survey = leases.survey();
         survey.nodes().forEach(membership::check);
         failureDetector.update(survey.nodes(), platform.nanoTime());
+        membership.advertise(failureDetector.verdicts(node, surveyStart));
         List<Node> alive = survey.nodes().stream()
                 .filter(one -> failureDetector.isAlive(one.no(), surveyStart))
                 .toList();

@@ -185,6 +185,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     void start() {
         filterRollout.onChange(this::changed);
         membership.onJoined(this::reconcileSoon);
+        membership.onVerdict(heartbeat::signal);
         heartbeat.signal();
         monitoring.signal();
         timers.signal();

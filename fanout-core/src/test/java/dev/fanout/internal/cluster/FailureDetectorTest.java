@@ -77,6 +77,19 @@ class FailureDetectorTest {
         assertThat(failureDetector.longDead(61 * SECOND)).containsExactly(1L);
     }
 
+    @Test
+    void the_verdict_of_another_node_holds_until_the_counter_moves() {
+        FailureDetector other = new FailureDetector();
+        other.update(List.of(node(1, 5)), 0);
+        assertThat(other.verdicts(2, 9 * SECOND)).isEmpty();
+        Node observer = new Node(2, "observer", 1, Duration.ofSeconds(10), other.verdicts(2, 10 * SECOND));
+
+        saw(0, node(1, 5), observer);
+        assertThat(failureDetector.isAlive(1, 0)).isFalse();
+        saw(1, node(1, 6), observer);
+        assertThat(failureDetector.isAlive(1, SECOND)).isTrue();
+    }
+
     private void saw(long second, Node... nodes) {
         failureDetector.update(List.of(nodes), second * SECOND);
     }

@@ -61,6 +61,7 @@ final class ListedNode implements Reconciler.Jobs, FanoutListener {
 
     void start() {
         membership.onJoined(this::soon);
+        membership.onVerdict(heartbeat::signal);
         heartbeat.signal();
     }
 

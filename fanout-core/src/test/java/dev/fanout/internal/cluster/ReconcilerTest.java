@@ -16,7 +16,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two nodes with real reconcilers and memberships, on one virtual clock and one list of leases. */
 class ReconcilerTest {
@@ -50,6 +53,26 @@ class ReconcilerTest {
         assertThat(b.running).isNotEmpty();
         assertThat(a.running).isNotEmpty();
         assertThat(a.running.size() + b.running.size()).isEqualTo(LANES.size());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {8, 15})
+    void a_restarted_node_does_not_wait_another_lease_for_its_dead_predecessor(int downSeconds) {
+        Map<String, String> jobs = new HashMap<>();
+        IntStream.range(0, 40).forEach(lane -> jobs.put("lane/" + lane, ""));
+        ListedNode survivor = node("a", Set.of(), jobs);
+        ListedNode crashed = node("b", Set.of(), jobs);
+        survivor.start();
+        crashed.start();
+        platform.pass(Duration.ofSeconds(5));
+        crashed.die();
+        platform.pass(Duration.ofSeconds(downSeconds));
+
+        ListedNode restarted = node("b", Set.of(), jobs);
+        restarted.start();
+        passCheckingThatNothingRunsTwice(Duration.ofSeconds(4), survivor, restarted);
+
+        assertThat(restarted.running).isNotEmpty().hasSize(jobs.size() - survivor.running.size());
     }
 
     @Test
