@@ -13,6 +13,7 @@ import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.DocumentOperations;
 import dev.fanout.spi.internal.EmptiedSchemas;
 import dev.fanout.spi.internal.NodeVersions;
+import dev.fanout.spi.internal.Promotions;
 import dev.fanout.spi.internal.TableSizes;
 import dev.fanout.spi.internal.engine.PeriodicWork;
 import dev.fanout.testkit.AppendRecorder;
@@ -66,6 +67,7 @@ class StoreWrappersTest {
                                     DocumentOperations.class,
                                     EmptiedSchemas.class,
                                     NodeVersions.class,
+                                    Promotions.class,
                                     TableSizes.class));
         }
     }
