@@ -20,6 +20,11 @@ public interface ProjectionAdapter {
      */
     boolean canReset();
 
+    /** Returns whether the application's object exists, so that {@link #canReset} does not create it. */
+    default boolean isCreated() {
+        return true;
+    }
+
     /**
      * Returns the generations of the derived store. Their projections must be of the same kind as this one.
      *

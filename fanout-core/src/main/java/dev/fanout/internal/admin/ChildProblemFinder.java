@@ -323,7 +323,7 @@ final class ChildProblemFinder {
         return duration.toSeconds() + duration.toNanosPart() / 1e9;
     }
 
-    private static Optional<Problem> incomplete(Subject child) {
+    private Optional<Problem> incomplete(Subject child) {
         if (child.partitions().stream().noneMatch(Status.Child::needsRebuild)
                 || child.attachment().isCopy()) {
             return Optional.empty();
@@ -346,6 +346,13 @@ final class ChildProblemFinder {
                         .orElse(
                                 "its store was emptied, the database was restored, or a rebuild was cancelled or forced");
         ProblemKind kind = lost > 0 ? ProblemKind.LOST_RECORDS : ProblemKind.NEEDS_REBUILD;
+        if (Set.of("STREAM", "QUEUE").contains(child.attachment().kind())
+                || live.stream().anyMatch(node -> node.children().contains(NodeCapabilities.withoutReset(name)))) {
+            String resolve = "`fanout resolve " + kind.id();
+            String remedy = "Check its effects, because it has no reset() for a rebuild. Then accept the loss with "
+                    + resolve + " " + name + "`, or for every child with " + resolve + " --all`.";
+            return Optional.of(kind.problem(name, name + " needs a rebuild", cause, remedy));
+        }
         return Optional.of(kind.problem(
                 name,
                 name + " needs a rebuild",

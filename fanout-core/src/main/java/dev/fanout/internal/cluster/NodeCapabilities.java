@@ -78,6 +78,9 @@ public final class NodeCapabilities {
         childRegistry.all().stream()
                 .filter(child -> child.auditSettings() != null && names.contains(child.name()))
                 .forEach(child -> names.add(auditCapability(child.name())));
+        childRegistry.all().stream()
+                .filter(child -> names.contains(child.name()) && ProjectionCapabilities.lacksReset(child))
+                .forEach(child -> names.add(withoutReset(child.name())));
         shadowAudits.forEach(audit -> names.add(auditCapability(audit)));
         names.addAll(declaredInstances);
         names.addAll(proposedDelays);
@@ -95,6 +98,11 @@ public final class NodeCapabilities {
     /** Ends with a parenthesis, so that earlier releases do not show it as a child. */
     static String auditCapability(String audit) {
         return "#audit(" + audit + ")";
+    }
+
+    /** Returns the entry by which a node says that it would refuse to rebuild a child. */
+    public static String withoutReset(String child) {
+        return "#no-reset(" + child + ")";
     }
 
     private static String childFilterPrefix(String child) {

@@ -5,11 +5,9 @@ import dev.fanout.ChildSpec;
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.Generations;
 import dev.fanout.Inspectable;
-import dev.fanout.Projection;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.StartRefusedException;
-import dev.fanout.TransactionalProjection;
 import dev.fanout.UnknownChildException;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.DeclarationMapper;
@@ -20,12 +18,10 @@ import dev.fanout.internal.topology.ProjectionCapabilities;
 import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Layout;
-import dev.fanout.spi.ProjectionAdapter;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.Upstream;
 import dev.fanout.spi.internal.Timers;
 import dev.fanout.spi.internal.engine.ManagedStore;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -55,8 +51,8 @@ public record RebuildPlanner<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
         check(spec, form, how.contains(Option.FORCE));
         // MUST NOT use the cached layout: another process may have reattached the child differently.
         Layout layout = store.leases().survey().layout();
-        boolean empties =
-                form == Form.IN_PLACE && implementsReset(serving(spec, layout), spec.transactional() == null ? 0 : 1);
+        boolean empties = form == Form.IN_PLACE
+                && ProjectionCapabilities.implementsReset(serving(spec, layout), spec.transactional() == null ? 0 : 1);
         if (form == Form.IN_PLACE && !effects && !empties) {
             throw refused(
                     spec,
@@ -172,18 +168,6 @@ public record RebuildPlanner<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
                             + failure,
                     failure);
         }
-    }
-
-    /** Checks in advance, because the default {@code reset} would throw only after the child has been stopped. */
-    private static boolean implementsReset(Object projection, int parameters) {
-        if (projection instanceof ProjectionAdapter adapter) {
-            return adapter.canReset();
-        }
-        return Arrays.stream(projection.getClass().getMethods())
-                .filter(method -> method.getName().equals("reset"))
-                .filter(method -> method.getParameterCount() == parameters)
-                .anyMatch(method ->
-                        !Set.of(Projection.class, TransactionalProjection.class).contains(method.getDeclaringClass()));
     }
 
     private static StartRefusedException refused(ChildSpec<?> child, String why) {

@@ -3,13 +3,40 @@ package dev.fanout.internal.topology;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.Generations;
+import dev.fanout.Projection;
+import dev.fanout.TransactionalProjection;
 import dev.fanout.spi.ProjectionAdapter;
+import java.util.Arrays;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the optional capabilities of a child's projection, also through a {@link ProjectionAdapter}. */
 public final class ProjectionCapabilities {
 
     private ProjectionCapabilities() {}
+
+    /** Checks in advance, because the default {@code reset} would throw only after the child has been stopped. */
+    public static boolean implementsReset(Object projection, int parameters) {
+        if (projection instanceof ProjectionAdapter adapter) {
+            return adapter.canReset();
+        }
+        return Arrays.stream(projection.getClass().getMethods())
+                .filter(method -> method.getName().equals("reset"))
+                .filter(method -> method.getParameterCount() == parameters)
+                .anyMatch(method ->
+                        !Set.of(Projection.class, TransactionalProjection.class).contains(method.getDeclaringClass()));
+    }
+
+    /** Returns whether a projection is known to have neither {@code reset} nor generations. Runs no application code. */
+    public static boolean lacksReset(ChildSpec<?> child) {
+        Object projection = child.transactional() != null ? child.transactional() : child.projection();
+        if (projection instanceof ProjectionAdapter adapter && !adapter.isCreated()) {
+            return false;
+        }
+        return projection != null
+                && generations(child) == null
+                && !implementsReset(projection, child.transactional() == null ? 0 : 1);
+    }
 
     /** Returns the generations of a child's store, or null if it has only one. */
     public static @Nullable Generations<?> generations(ChildSpec<?> child) {

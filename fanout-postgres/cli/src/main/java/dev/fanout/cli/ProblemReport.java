@@ -123,7 +123,10 @@ final class ProblemReport {
                 session.command(problem.remedy().contains("queue dead") ? "queue dead" : "queue depths", subject);
             case "unconsumed_queue", "queue_filter_failing" -> session.command("queue depths", subject);
             case "rebuilding" -> session.command("rebuild --follow", subject);
-            case "needs_rebuild", "lost_records" -> session.command("rebuild", subject);
+            case "needs_rebuild", "lost_records" ->
+                session.command(
+                        problem.remedy().contains("`fanout rebuild") ? "rebuild" : "resolve " + problem.kind(),
+                        subject);
             case "document_failed", "document_deletions", "document_refresh", "document_backlog" ->
                 session.command("documents show", subject);
             case "audit_findings" -> session.command("audit show", subject);

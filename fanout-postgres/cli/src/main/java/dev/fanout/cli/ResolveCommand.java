@@ -3,9 +3,12 @@ package dev.fanout.cli;
 
 import dev.fanout.Fanout;
 import dev.fanout.Status.Problem;
+import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Accepts a loss, or removes a reported problem, with {@link Fanout#resolve}. */
@@ -15,42 +18,62 @@ final class ResolveCommand implements Action {
     @Parameters(index = "0", paramLabel = "KIND", description = "The problem's kind, such as lost_records.")
     String kind = "";
 
-    @Parameters(index = "1", paramLabel = "SUBJECT", description = "The problem's subject, such as a child's name.")
-    String subject = "";
+    @Parameters(
+            index = "1",
+            arity = "0..1",
+            paramLabel = "SUBJECT",
+            description = "The problem's subject, such as a child's name.")
+    @Nullable
+    String subject;
+
+    @Option(names = "--all", description = "Accept every problem of this kind.")
+    boolean all;
 
     @Mixin
     Confirmation confirmation = new Confirmation();
 
     @Override
     public Exit run(Session session) {
+        if (all == (subject != null)) {
+            throw new CommandFailure(Exit.USAGE, "pass either SUBJECT or --all", "See: fanout resolve --help");
+        }
         Fanout<?> fanout = session.fanout();
-        String name = kind + " of " + subject;
-        if (find(fanout).isEmpty()) {
+        List<String> subjects =
+                find(fanout).stream().map(Problem::subject).distinct().toList();
+        String name = kind + " of " + (all ? String.join(", ", subjects) : subject);
+        if (subjects.isEmpty() && all) {
+            session.output()
+                    .result(Json.object("kind", kind, "subjects", subjects), "There is no problem " + kind + ".");
+            return Exit.OK;
+        }
+        if (subjects.isEmpty()) {
             throw new CommandFailure(
                     Exit.FAILED,
                     "there is no problem " + name,
                     "Pass the diagnosis and the subject from: " + session.command("status --json"));
         }
         confirmation.require(session, "accept " + name + " without repairing any data");
-        fanout.resolve(kind, subject);
-        Optional<Problem> remaining = find(fanout);
+        subjects.forEach(one -> fanout.resolve(kind, one));
+        Optional<Problem> remaining = find(fanout).stream()
+                .filter(problem -> subjects.contains(problem.subject()))
+                .findFirst();
         if (remaining.isPresent()) {
             throw new CommandFailure(
                     Exit.FAILED,
-                    name + " lasts as long as its cause",
+                    kind + " of " + remaining.get().subject() + " lasts as long as its cause",
                     remaining.get().remedy());
         }
         session.output()
                 .result(
-                        Json.object("kind", kind, "subject", subject),
-                        "Resolved the problem. It returns if a node reports it again.");
+                        Json.object("kind", kind, all ? "subjects" : "subject", all ? subjects : subject),
+                        "Resolved " + (all ? name : "the problem") + ". It returns if a node reports it again.");
         return Exit.OK;
     }
 
-    private Optional<Problem> find(Fanout<?> fanout) {
+    private List<Problem> find(Fanout<?> fanout) {
         return fanout.inspect().problems(fanout.status()).stream()
                 .filter(problem ->
-                        problem.kind().equals(kind) && problem.subject().equals(subject))
-                .findFirst();
+                        problem.kind().equals(kind) && (all || problem.subject().equals(subject)))
+                .toList();
     }
 }

@@ -28,6 +28,10 @@ final class RestoredCommand implements Action {
         lines.add("Recorded the restore. "
                 + (marked.isEmpty() ? "No child needs a rebuild." : "Start the application, then run:"));
         marked.forEach(child -> lines.add("  " + session.command("rebuild", child)));
+        if (!marked.isEmpty()) {
+            lines.add("A handler without reset() cannot be rebuilt. After the other rebuilds, accept the rest with:");
+            lines.add("  " + session.command("resolve needs_rebuild --all"));
+        }
         session.output().result(Json.object("needsRebuild", marked), lines);
         return Exit.OK;
     }

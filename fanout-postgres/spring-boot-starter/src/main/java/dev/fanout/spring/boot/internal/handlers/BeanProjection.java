@@ -123,6 +123,11 @@ sealed class BeanProjection
         return target().canReset();
     }
 
+    @Override
+    public final boolean isCreated() {
+        return target != null;
+    }
+
     /** Does not create the bean: the engine can ask while the container is creating the bean's dependencies. */
     @Override
     public final @Nullable Generations<?> generations() {
