@@ -51,7 +51,7 @@ public final class RestoreDetector {
             onRestore.run();
             LOG.warn(
                     "incarnation={} the database was restored, or a standby promoted: children with external stores may hold"
-                            + " lost events, and are marked to be rebuilt",
+                            + " lost events, and are marked to be rebuilt unless the nodes prove that they hold none",
                     incarnation.no());
             listener.restored(incarnation.no());
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.engine;
 
+import dev.fanout.internal.cluster.PromotionWitness;
 import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.cursor.BarrierWorker;
 import dev.fanout.internal.cursor.ChildRuntime;
@@ -15,10 +16,13 @@ import dev.fanout.internal.runtime.WorkerHandle;
 import dev.fanout.internal.runtime.WorkerRunner;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases.Asked;
+import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.PendingChanges;
+import dev.fanout.spi.internal.Promotions;
 import dev.fanout.spi.internal.engine.PeriodicWork;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -31,6 +35,7 @@ final class LocalCursors<T> {
     private final CursorStoreAccess<T> cursorStoreAccess;
     private final ChildRuntimeCache<T> childRuntimeCache;
     private final RebuildWorkerFactory<T> rebuilds;
+    private final PromotionWitness witness;
     private final Map<String, CursorWorker<T>> cursors = new ConcurrentHashMap<>();
     private final Map<String, PeriodicWorker> periodicWorkers = new ConcurrentHashMap<>();
     private volatile CursorContext context;
@@ -45,6 +50,8 @@ final class LocalCursors<T> {
         this.cursorStoreAccess = CursorStoreAccess.of(node.store());
         this.childRuntimeCache = childRuntimeCache;
         this.rebuilds = rebuilds;
+        this.witness =
+                new PromotionWitness(node.store().extension(Promotions.class).orElse(null));
         this.context = context;
     }
 
@@ -60,7 +67,7 @@ final class LocalCursors<T> {
                 lease,
                 child.attachment(),
                 child.partition(),
-                cursorStoreAccess,
+                cursorStoreAccess.observedBy(witness.begin(lease, child)),
                 childRuntime,
                 context,
                 runnerReference);
@@ -117,6 +124,7 @@ final class LocalCursors<T> {
 
     /** Unregisters the lease's cursor worker, if it had one. */
     void ended(Lease lease) {
+        witness.ended(lease);
         periodicWorkers.remove(lease.resource());
         CursorWorker<T> worker = cursors.remove(lease.resource());
         if (worker != null) {
@@ -169,7 +177,8 @@ final class LocalCursors<T> {
     }
 
     /** Reports each cursor's lag, and passes on the requests and log heads whose notifications may have been lost. */
-    void onSurvey(Survey survey) {
+    void onSurvey(Survey survey, List<Node> alive, long self) {
+        witness.onSurvey(survey, alive, self);
         for (CursorWorker<T> worker : cursors.values()) {
             StreamPartition partition = worker.partition();
             long behind = survey.heads().getOrDefault(partition, 0L) - worker.position();

@@ -471,7 +471,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
             changed();
         }
         rateLimiter.onSurvey(survey.layout(), alive, membership.isWithdrawn());
-        cursors.onSurvey(survey);
+        cursors.onSurvey(survey, alive, membership.node().orElse(-1));
         housekeeping.scheduleRetries();
         housekeeping.executeRebuildRequests(survey.requestedRebuilds());
         handlerMonitor.onSurvey(survey, alive, leasableResources.replaced());

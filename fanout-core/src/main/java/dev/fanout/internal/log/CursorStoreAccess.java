@@ -3,6 +3,7 @@ package dev.fanout.internal.log;
 
 import dev.fanout.spi.Cursors;
 import dev.fanout.spi.Log;
+import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Parked;
 import dev.fanout.spi.Queues;
 import dev.fanout.spi.Store;
@@ -10,7 +11,9 @@ import dev.fanout.spi.internal.ErasureEvidence;
 import dev.fanout.spi.internal.LogHeads;
 import dev.fanout.spi.internal.LogProbes;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param source what {@code log} reads
  * @param erasureEvidence reads who may hold data of erased entities
  * @param store the whole store, for checking version conflicts; null to ignore them
+ * @param onRead receives the records that the cursor reads from the log
  * @param <T> the transaction handle of the store
  */
 public record CursorStoreAccess<T>(
@@ -32,7 +36,8 @@ public record CursorStoreAccess<T>(
         RecordSourceKind source,
         ErasureEvidence erasureEvidence,
         Optional<LogHeads> logHeads,
-        @Nullable Store<T> store) {
+        @Nullable Store<T> store,
+        Consumer<List<LogRecord>> onRead) {
 
     /** Creates the access to a store that keeps no evidence for erasures. */
     public CursorStoreAccess(
@@ -42,7 +47,7 @@ public record CursorStoreAccess<T>(
             Queues queues,
             Supplier<Instant> clock,
             RecordSourceKind source) {
-        this(log, cursors, parked, queues, clock, source, ErasureEvidence.NONE, Optional.empty(), null);
+        this(log, cursors, parked, queues, clock, source, ErasureEvidence.NONE, Optional.empty(), null, records -> {});
     }
 
     /** Returns the stores for reading the published log with the stored cursors. */
@@ -56,7 +61,14 @@ public record CursorStoreAccess<T>(
                 RecordSourceKind.LOG,
                 ErasureEvidence.of(store),
                 store.extension(LogHeads.class),
-                store);
+                store,
+                records -> {});
+    }
+
+    /** Returns a copy that passes the records that are read to a consumer. */
+    public CursorStoreAccess<T> observedBy(Consumer<List<LogRecord>> observer) {
+        return new CursorStoreAccess<>(
+                log, cursors, parked, queues, clock, source, erasureEvidence, logHeads, store, observer);
     }
 
     /** Returns the store's probes, if it has them and the cursor reads the log. */
@@ -77,6 +89,7 @@ public record CursorStoreAccess<T>(
                 RecordSourceKind.HISTORY,
                 erasureEvidence,
                 Optional.empty(),
-                store);
+                store,
+                records -> {});
     }
 }

@@ -14,6 +14,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +34,7 @@ public final class PartitionReader {
     private final LogCache logCache;
     private final ReplayedRecordMarker replayedRecordMarker;
     private final Supplier<Instant> clock;
+    private final Consumer<List<LogRecord>> onRead;
     private volatile RecordSourceKind source;
     private @Nullable RecordId furthest;
     private @Nullable ReadAhead readAhead;
@@ -59,6 +61,7 @@ public final class PartitionReader {
         this.logHeads = cursorStoreAccess.logHeads();
         this.logCache = logCache;
         this.clock = cursorStoreAccess.clock();
+        this.onRead = cursorStoreAccess.onRead();
         this.source = cursorStoreAccess.source();
         this.replayedRecordMarker =
                 new ReplayedRecordMarker(cursorStoreAccess.cursors(), attachment, partition.partition());
@@ -84,6 +87,7 @@ public final class PartitionReader {
         Log.Slab batch =
                 marked(takeReadAhead(position, limit, bytes).orElseGet(() -> readThroughCache(position, limit, bytes)));
         verify();
+        onRead.accept(batch.records());
         RecordId last = last(batch);
         if (last != null && (furthest == null || last.position() > furthest.position())) {
             furthest = last;

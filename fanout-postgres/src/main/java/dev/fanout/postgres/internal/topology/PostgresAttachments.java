@@ -219,6 +219,9 @@ public final class PostgresAttachments implements Attachments, DeclaredDelays, F
             boolean begun = beginIncarnation(connection, cause, certain);
             if (begun) {
                 restoredDatabaseRepair.checkAllSequences(connection);
+                if (!certain) {
+                    update(connection, "topology/open-promotion-proofs");
+                }
                 update(connection, "topology/mark-children-for-rebuild");
                 update(connection, "topology/raise-all-tokens");
                 update(connection, "topology/pull-cursors-back");

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.topology;
+
+import dev.fanout.postgres.internal.jdbc.NamedStatement;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.internal.Promotions;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Keeps the state of each child's proof under the key {@code promotion} of {@code attachment.declared}. */
+public record PostgresPromotions(StoreContext storeContext) implements Promotions {
+
+    @Override
+    public boolean report(Witness witness, Evidence evidence) {
+        List<Read> reads = new ArrayList<>(evidence.recent());
+        reads.addAll(evidence.earlier());
+        return storeContext
+                .connectionRunner()
+                .<Boolean, RuntimeException>transaction("checking a promotion", connection -> {
+                    try (NamedStatement call = storeContext
+                            .statements()
+                            .prepare(connection, "jdbc/begin-open", "cluster/limit-lock-wait", "jdbc/plan-by-index")) {
+                        call.execute();
+                    }
+                    try (NamedStatement call =
+                            storeContext.statements().prepare(connection, "topology/report-promotion")) {
+                        call.set("attachment", evidence.attachment())
+                                .set("node", witness.node())
+                                .set("incarnation", witness.incarnation())
+                                .set(
+                                        "alive",
+                                        witness.alive().stream()
+                                                .mapToLong(no -> no)
+                                                .toArray())
+                                .set(
+                                        "dead",
+                                        witness.dead().stream()
+                                                .mapToLong(no -> no)
+                                                .toArray())
+                                .set("tokens", evidence.tokens())
+                                .set("recent", evidence.recent().size())
+                                .set(
+                                        "partitions",
+                                        reads.stream().mapToInt(Read::partition).toArray())
+                                .set(
+                                        "positions",
+                                        reads.stream().mapToLong(Read::position).toArray())
+                                .set(
+                                        "micros",
+                                        reads.stream()
+                                                .mapToLong(read ->
+                                                        ChronoUnit.MICROS.between(Instant.EPOCH, read.committedAt()))
+                                                .toArray())
+                                .set(
+                                        "entities",
+                                        reads.stream().mapToLong(Read::entityNo).toArray())
+                                .set(
+                                        "versions",
+                                        reads.stream().mapToLong(Read::version).toArray())
+                                .set(
+                                        "events",
+                                        reads.stream()
+                                                .map(read -> read.event().toString())
+                                                .toArray(String[]::new));
+                        return call.results().all(row -> row.getBoolean(1)).contains(true);
+                    }
+                });
+    }
+}
