@@ -188,6 +188,7 @@
             <exclude>**/*$*</exclude>
             <!-- These campaigns test the engine. Other tests cover transactions and shutdown on Boot 4. -->
             <exclude>**/DeliveryKillTest.java</exclude>
+            <exclude>**/ReplicatedApplicationTest.java</exclude>
             <exclude>**/RollingRestartTest.java</exclude>
           </excludes>
         </configuration>
