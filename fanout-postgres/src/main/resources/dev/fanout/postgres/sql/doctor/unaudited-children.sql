@@ -1,5 +1,5 @@
 -- Lists the attached children, and whether each has an external store without an audit.
--- A store is external by the same rule as in mark-children-for-rebuild.sql.
+-- A store is external by the same rule as in has-external-store.sql.
 -- Parameters: none
 -- Reads: attachment, audit_run, document_definition, stream (all small) · Locks: nothing · Index: none needed
 select distinct c.child,
