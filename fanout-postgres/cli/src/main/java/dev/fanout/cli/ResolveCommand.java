@@ -65,7 +65,7 @@ final class ResolveCommand implements Action {
         }
         session.output()
                 .result(
-                        Json.object("kind", kind, all ? "subjects" : "subject", all ? subjects : subject),
+                        Json.object("kind", kind, all ? "subjects" : "subject", all ? subjects : subjects.get(0)),
                         "Resolved " + (all ? name : "the problem") + ". It returns if a node reports it again.");
         return Exit.OK;
     }
