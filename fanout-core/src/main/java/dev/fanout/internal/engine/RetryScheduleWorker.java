@@ -5,6 +5,7 @@ import dev.fanout.ChildSpec;
 import dev.fanout.Settings;
 import dev.fanout.internal.cluster.Resource.PartitionResource;
 import dev.fanout.internal.failure.FailurePolicy;
+import dev.fanout.internal.failure.Recovery;
 import dev.fanout.internal.failure.RetryScheduler;
 import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.internal.runtime.NextStep;
@@ -55,11 +56,6 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
     /** The time between polls while an entity waits for an automatic retry. */
     private static final Duration TRANSIENT_POLL = Duration.ofSeconds(3);
 
-    private static final Duration RECOVERY_POLL = Duration.ofMillis(250);
-
-    /** After this long without a successful retry, the next one is a new sign that an outage has ended. */
-    private static final Duration RECOVERY_GAP = Duration.ofSeconds(10);
-
     private final Store<?> store;
     private final Settings settings;
     private final ChildRegistry<?> children;
@@ -72,38 +68,6 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
     private final Map<Integer, Recovery> waiting = new ConcurrentHashMap<>();
 
     private volatile @Nullable Deadline transientPoll;
-
-    /** A run of successful retries. */
-    private static final class Recovery {
-        private @Nullable Deadline pause;
-        private long began;
-        private long staleUntil;
-        private int retries = -1;
-
-        /** Records a success, and returns whether it needs a step. */
-        synchronized boolean add(int scheduledRetries, long now) {
-            boolean continues = pause != null && now - pause.begun() < RECOVERY_GAP.toNanos();
-            began = continues ? began : now;
-            staleUntil = continues ? staleUntil : now;
-            retries = Math.max(retries, scheduledRetries);
-            boolean isDue = pause == null || pause.isExpired(now);
-            pause = isDue ? new Deadline(now, RECOVERY_POLL) : pause;
-            return isDue;
-        }
-
-        /** A call that began before the first success may still have met the outage. */
-        synchronized void failed(long callBegun, long now) {
-            staleUntil = began - callBegun > 0 ? now + Duration.ofMillis(1).toNanos() : staleUntil;
-        }
-
-        /** Returns the schedule that makes entities due after the successes since the last call, or an empty one. */
-        synchronized List<Duration> takeSchedule(long now) {
-            Duration since = Duration.ofNanos(Math.min(now - staleUntil, RECOVERY_GAP.toNanos()));
-            List<Duration> schedule = retries < 0 ? List.of() : FailurePolicy.earlySchedule(retries, since);
-            retries = -1;
-            return schedule;
-        }
-    }
 
     /**
      * Creates the worker.
@@ -155,7 +119,7 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
 
     /** Records that this node has begun to run a partition, and returns whether that needs a step. Thread-safe. */
     boolean tookOver(PartitionResource<?> partition) {
-        return !partition.spec().retryOnTypes().isEmpty()
+        return FailurePolicy.of(partition.spec(), settings).retriesAtTakeover()
                 && store.extension(ScheduledRetries.class).isPresent()
                 && takenOver.add(partition);
     }

@@ -6,11 +6,13 @@ import dev.fanout.CodecException;
 import dev.fanout.FailureKind;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
+import dev.fanout.internal.failure.FailureState.Fact;
 import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.Throwables;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -85,6 +87,37 @@ public record FailurePolicy(
     public boolean isRetriedAutomatically(Outcome failure) {
         Category category = classify(failure);
         return schedule.isEmpty() && (category == Category.LISTED || (category == Category.TRANSIENT && retriesByRule));
+    }
+
+    /** Returns the state of an event with what the failure itself shows. The caller adds what it knows of other events. */
+    FailureState stateOf(Outcome failure, int attempts, int counted) {
+        return new FailureState(attempts, counted, Set.of())
+                .with(Fact.PERMANENT, isPermanent(failure))
+                .with(Fact.TRANSIENT, isTransient(failure))
+                .with(Fact.AUTOMATIC, isRetriedAutomatically(failure));
+    }
+
+    /** Returns whether the Kafka runner waits out a failure without counting it. */
+    public boolean isAwaitedByKafkaRunner(Throwable failure, Settings settings) {
+        return judgeRecord(failure, 0, false, settings) == FailureVerdict.UNDECIDED;
+    }
+
+    /** Returns whether the Kafka runner gives up on a record that has {@code counted} earlier failures. */
+    public boolean isDeadLetter(Throwable failure, int counted, boolean probeSucceeded, Settings settings) {
+        return judgeRecord(failure, counted, probeSucceeded, settings) == FailureVerdict.POISON;
+    }
+
+    private FailureVerdict judgeRecord(Throwable failure, int counted, boolean probeSucceeded, Settings settings) {
+        Outcome outcome = Outcome.failed(failure);
+        FailureState state = stateOf(outcome, counted + 1, counted)
+                .with(Fact.DECLARED_OUTAGE, isOutage(outcome))
+                .with(Fact.SUCCESS_SINCE_LAST, probeSucceeded);
+        return PoisonRule.KAFKA.judge(state, settings.attempts());
+    }
+
+    /** Returns whether a partition's new owner, which may run a fixed handler, retries the waiting entities at once. */
+    public boolean retriesAtTakeover() {
+        return !retryOn.isEmpty();
     }
 
     private enum Category {

@@ -3,6 +3,7 @@ package dev.fanout.internal.failure;
 
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
+import dev.fanout.internal.failure.FailureState.Fact;
 import dev.fanout.spi.Claims.Line;
 import java.time.Duration;
 import java.util.HashMap;
@@ -29,11 +30,10 @@ public final class ItemFailures {
     /** A success this shortly before an item's first call is weaker evidence, which costs some more attempts. */
     private static final long SAME_BATCH = Duration.ofSeconds(1).toNanos();
 
-    private static final int EXTRA_ATTEMPTS = 3;
-
     private final ChildHealth health = new ChildHealth();
     private final Supplier<FailurePolicy> policy;
     private final long undecidedFor;
+    private final int attempts;
 
     /** An outage that the handler has not declared again for this long has ended in another consumer. */
     private final long outageStaleAfter;
@@ -56,6 +56,7 @@ public final class ItemFailures {
 
     public ItemFailures(Supplier<FailurePolicy> policy, Settings settings, long now) {
         this.policy = policy;
+        this.attempts = settings.attempts();
         this.undecidedFor = settings.undecidedFor().toNanos();
         this.outageStaleAfter =
                 settings.retryBackoffCap().multipliedBy(2).plusMinutes(1).toNanos();
@@ -84,12 +85,13 @@ public final class ItemFailures {
     public synchronized FailureVerdict failed(Line line, long item, Outcome outcome, long begun, long now) {
         tried(line);
         undecided.remove(item);
-        if (FailurePolicy.isOutage(outcome)) {
+        FailureState own =
+                policy.get().stateOf(outcome, 1, 0).with(Fact.DECLARED_OUTAGE, FailurePolicy.isOutage(outcome));
+        if (own.has(Fact.DECLARED_OUTAGE)) {
             putLast(outages, line, now, MAX_UNRELATED);
-            return FailureVerdict.UNDECIDED;
         }
-        if (policy.get().isPermanent(outcome)) {
-            return FailureVerdict.POISON;
+        if (own.has(Fact.DECLARED_OUTAGE) || own.has(Fact.PERMANENT)) {
+            return PoisonRule.CONSUMER.judge(own, attempts);
         }
         // An item that has not failed again for this long was settled by another consumer.
         Iterator<Failure> oldest = undecided.values().iterator();
@@ -98,25 +100,23 @@ public final class ItemFailures {
         }
         long sequence = health.nextFailureSequence();
         Failure before = failures.getOrDefault(item, new Failure(line, sequence, sequence, 0, begun, now, now));
-        boolean isTransient = policy.get().isTransient(outcome);
-        // Each transient failure needs a new success, because the target may have gone down since the last one.
-        boolean othersSucceed = (health.classify(before.first()) == FailureVerdict.COUNTED && !isTransient)
-                || health.hasSucceededSince(before.last());
+        FailureState state = new FailureState(before.attempts() + 1, 0, own.facts())
+                .with(Fact.OTHERS_SUCCEED, health.classify(before.first()) == FailureVerdict.COUNTED)
+                .with(Fact.SUCCESS_SINCE_LAST, health.hasSucceededSince(before.last()));
         boolean alone = undecided.isEmpty();
-        long aloneSince = alone && !othersSucceed ? before.aloneSince() : now;
-        boolean besideSuccess = !isTransient && succeededAt - before.firstBegun() > -SAME_BATCH;
+        long aloneSince = alone && !PoisonRule.CONSUMER.counts(state) ? before.aloneSince() : now;
         Failure failure = new Failure(
                 line, before.first(), sequence, before.attempts() + 1, before.firstBegun(), aloneSince, now);
         putLast(failures, item, failure, MAX_REMEMBERED);
-        if (othersSucceed
-                || now - aloneSince > undecidedFor
-                || (alone && besideSuccess && failure.attempts() > EXTRA_ATTEMPTS)) {
-            return FailureVerdict.COUNTED;
-        }
-        if (isTransient || !health.hasSucceededSince(failure.first())) {
+        FailureVerdict verdict = PoisonRule.CONSUMER.judge(
+                state.with(Fact.QUIET_TOO_LONG, now - aloneSince > undecidedFor)
+                        .with(Fact.ALONE_IN_BATCH, alone && succeededAt - before.firstBegun() > -SAME_BATCH),
+                attempts);
+        if (verdict == FailureVerdict.UNDECIDED
+                && (state.has(Fact.TRANSIENT) || !health.hasSucceededSince(failure.first()))) {
             putLast(undecided, item, failure, MAX_REMEMBERED);
         }
-        return FailureVerdict.UNDECIDED;
+        return verdict;
     }
 
     /**
@@ -124,12 +124,15 @@ public final class ItemFailures {
      * waiting for more would block its entity. A transient failure stays undecided, unless a schedule will requeue the item.
      */
     public synchronized FailureVerdict afterRequeue(long item, Outcome outcome, boolean scheduled) {
-        if (FailurePolicy.pausesPartition(outcome)
-                || (!scheduled && policy.get().isTransient(outcome))) {
-            return FailureVerdict.UNDECIDED;
+        FailureState state = new FailureState(1, 0, Set.of(Fact.REQUEUED))
+                .with(Fact.DECLARED_OUTAGE, FailurePolicy.pausesPartition(outcome))
+                .with(Fact.TRANSIENT, policy.get().isTransient(outcome))
+                .with(Fact.SCHEDULED, scheduled);
+        FailureVerdict verdict = PoisonRule.CONSUMER.judge(state, attempts);
+        if (verdict == FailureVerdict.COUNTED) {
+            undecided.remove(item);
         }
-        undecided.remove(item);
-        return FailureVerdict.COUNTED;
+        return verdict;
     }
 
     private static <K, V> void putLast(Map<K, V> map, K key, V value, int limit) {

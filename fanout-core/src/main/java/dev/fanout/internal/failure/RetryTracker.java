@@ -3,6 +3,7 @@ package dev.fanout.internal.failure;
 
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
+import dev.fanout.internal.failure.FailureState.Fact;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.spi.LogRecord;
@@ -17,13 +18,10 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Tracks the failing entities of a partition. Each is retried with backoff until it succeeds or is poison by the rule in
- * {@link FailureVerdict}. Thread-safe. Callers hold their own locks, so this class MUST NOT call code that takes one.
+ * Tracks the failing entities of a partition. Each is retried with backoff until it succeeds or is poison by the
+ * {@link PoisonRule}. Thread-safe. Callers hold their own locks, so this class MUST NOT call code that takes one.
  */
 public final class RetryTracker {
-
-    /** A success that did not follow the failure is weak evidence. By default these attempts add at least a minute. */
-    private static final int EXTRA_ATTEMPTS = 3;
 
     private static final long MAX_OVERDUE = Duration.ofSeconds(5).toNanos();
 
@@ -31,6 +29,7 @@ public final class RetryTracker {
     private final Settings settings;
     private final Backoff backoff;
     private final FailurePolicy policy;
+    private final PoisonRule rule;
     private final Map<Long, RetryState> failing = new HashMap<>();
 
     /** MUST reference neither the record nor the exception: in an outage ever more entities fail. */
@@ -42,13 +41,11 @@ public final class RetryTracker {
         private long version;
         private boolean erased;
         private int attempts;
-        private int countedFailures = 1;
+        private int countedFailures;
         private long retryAt;
         private long earliestRetryAt;
         private long recoveries;
-        private boolean isPermanent;
-        private boolean isTransient;
-        private boolean isAutomatic;
+        private FailureState last = new FailureState(0, 0, Set.of());
 
         /** The child's successes at the last failure, and whether there were none since the failure before. */
         private long successes = -1;
@@ -63,6 +60,12 @@ public final class RetryTracker {
     }
 
     public RetryTracker(ChildHealth childHealth, Settings settings, Backoff backoff, FailurePolicy policy) {
+        this(childHealth, settings, backoff, policy, PoisonRule.PROJECTION);
+    }
+
+    public RetryTracker(
+            ChildHealth childHealth, Settings settings, Backoff backoff, FailurePolicy policy, PoisonRule rule) {
+        this.rule = rule;
         this.childHealth = childHealth;
         this.settings = settings;
         this.backoff = backoff;
@@ -79,15 +82,15 @@ public final class RetryTracker {
         state.erased = record.event().erased();
         state.attempts++;
         childHealth.failed(record.entityNo(), now);
-        boolean counts = childHealth.classify(state.firstFailure) == FailureVerdict.COUNTED;
+        state.last = policy.stateOf(failure, state.attempts, state.countedFailures)
+                .with(Fact.OTHERS_SUCCEED, childHealth.classify(state.firstFailure) == FailureVerdict.COUNTED);
+        boolean counts = rule.counts(state.last);
         state.countedFailures += counts ? 1 : 0;
-        state.isPermanent = policy.isPermanent(failure);
-        state.isTransient = policy.isTransient(failure);
-        state.isAutomatic = policy.isRetriedAutomatically(failure);
         state.inOutage = state.successes == childHealth.successes();
         state.successes = childHealth.successes();
         state.retryAt = now
-                + backoff.delay(counts ? state.countedFailures : state.attempts).toNanos();
+                + backoff.delay(counts ? state.countedFailures + 1 : state.attempts)
+                        .toNanos();
         state.earliestRetryAt = now + AsyncCalls.nanos(settings.retryBackoff());
         state.recoveries = childHealth.recoveries();
         return state.attempts;
@@ -136,16 +139,14 @@ public final class RetryTracker {
     }
 
     private boolean isPoison(RetryState state, long now, boolean noOtherTraffic) {
-        // Parking an entity that will be retried anyway needs no further evidence, and lets the cursor advance.
-        boolean parksEarly = state.isAutomatic && childHealth.hasSucceededSince(state.firstFailure);
-        boolean failsAlone = !state.isTransient && childHealth.isSingleFailure() && state.batchSucceeded.getAsBoolean();
-        return state.isPermanent
-                || state.countedFailures >= settings.attempts()
-                || (parksEarly && state.attempts >= settings.attempts())
-                || (state.isAutomatic && !childHealth.hasRecoveredSince(now - MAX_OVERDUE) && isBacklogged(now))
-                || (failsAlone && state.attempts - EXTRA_ATTEMPTS >= settings.attempts())
-                || (noOtherTraffic
-                        && now - state.firstFailedAt >= settings.undecidedFor().toNanos());
+        boolean mayBeBehind = state.last.has(Fact.AUTOMATIC) && !childHealth.hasRecoveredSince(now - MAX_OVERDUE);
+        boolean isOld = now - state.firstFailedAt >= settings.undecidedFor().toNanos();
+        FailureState known = state.last
+                .with(Fact.SUCCESS_SINCE_FIRST, childHealth.hasSucceededSince(state.firstFailure))
+                .with(Fact.ALONE_IN_BATCH, childHealth.isSingleFailure() && state.batchSucceeded.getAsBoolean())
+                .with(Fact.RETRIES_BEHIND, mayBeBehind && isBacklogged(now))
+                .with(Fact.QUIET_TOO_LONG, noOtherTraffic && isOld);
+        return rule.judge(known, settings.attempts()) == FailureVerdict.POISON;
     }
 
     /**
@@ -169,7 +170,7 @@ public final class RetryTracker {
     public synchronized boolean rulesOutOutage(long now) {
         return childHealth.isSingleFailure()
                 || (childHealth.isConfinedFor(settings.undecidedFor().toNanos(), now)
-                        && failing.values().stream().noneMatch(state -> state.isTransient));
+                        && failing.values().stream().noneMatch(state -> state.last.has(Fact.TRANSIENT)));
     }
 
     /**
@@ -178,7 +179,7 @@ public final class RetryTracker {
      */
     private long dueIn(RetryState state, long now) {
         boolean hasRecovered = (state.inOutage && childHealth.successes() != state.successes)
-                || (state.isAutomatic && childHealth.recoveries() != state.recoveries);
+                || (state.last.has(Fact.AUTOMATIC) && childHealth.recoveries() != state.recoveries);
         return Math.min(state.retryAt - now, hasRecovered ? state.earliestRetryAt - now : Long.MAX_VALUE);
     }
 

@@ -3,7 +3,7 @@ package dev.fanout.internal.queue;
 
 import dev.fanout.Outcome;
 import dev.fanout.internal.failure.FailurePolicy;
-import dev.fanout.internal.failure.FailureVerdict;
+import dev.fanout.internal.failure.PoisonRule;
 import dev.fanout.internal.failure.RetryTracker;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.spi.Blocks.Block;
@@ -17,8 +17,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Tracks the failures of one instance's filter function in one partition. Applies the rule in {@link
- * FailureVerdict} independently of other instances.
+ * Tracks the failures of one instance's filter function in one partition. Applies {@link
+ * PoisonRule#FILTER} independently of other instances.
  *
  * <p>States of an entity: flowing → blocked (its events are stored and retried with backoff) → flowing, or parked until
  * requeued or discarded. If the function fails for one entity after another, an outage is suspected and the whole

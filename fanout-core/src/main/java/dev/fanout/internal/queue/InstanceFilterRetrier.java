@@ -3,6 +3,7 @@ package dev.fanout.internal.queue;
 
 import dev.fanout.internal.failure.ChildHealth;
 import dev.fanout.internal.failure.FailurePolicy;
+import dev.fanout.internal.failure.PoisonRule;
 import dev.fanout.internal.failure.RetryTracker;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.NextStep;
@@ -68,7 +69,11 @@ final class InstanceFilterRetrier {
                 instance,
                 first -> new FilterRetryState(
                         new RetryTracker(
-                                new ChildHealth(), deliveryFactory.settings(), backoff, FailurePolicy.WITHOUT_RETRIES),
+                                new ChildHealth(),
+                                deliveryFactory.settings(),
+                                backoff,
+                                FailurePolicy.WITHOUT_RETRIES,
+                                PoisonRule.FILTER),
                         platform.nanoTime()));
     }
 

@@ -325,21 +325,20 @@ final class PartitionWorker {
             return block(entry, "the store is unavailable", cause);
         }
         String reason = describe(event) + " failed";
-        if (policy.isPermanent(Outcome.failed(cause))) {
+        if (policy.isDeadLetter(cause, entry.failures, false, settings)) {
             return reject(entry, reason, cause);
         }
+        boolean lacksOnlyProbe = policy.isDeadLetter(cause, entry.failures, true, settings);
         entry.failures++;
-        if (context.deadLetters() != null
-                && entry.failures >= settings.attempts()
-                && probe(event.entity())
-                && mayCall()) {
+        if (context.deadLetters() != null && lacksOnlyProbe && probe(event.entity()) && mayCall()) {
             // The probe may have been the first call after an outage.
             Outcome again = callAlone(event, entry);
             if (again.acknowledged()) {
                 entry.done = true;
                 return Duration.ZERO;
             }
-            if (again instanceof Outcome.Failed failed && !isAwaited(failed.cause())) {
+            if (again instanceof Outcome.Failed failed
+                    && policy.isDeadLetter(failed.cause(), entry.failures, true, settings)) {
                 return reject(entry, reason, failed.cause());
             }
         }
@@ -521,8 +520,7 @@ final class PartitionWorker {
 
     /** A dead letter loses the entity's order, so the runner waits out what the engine would retry automatically. */
     private boolean isAwaited(Throwable failure) {
-        Outcome outcome = Outcome.failed(failure);
-        return FailurePolicy.isOutage(outcome) || policy.isRetriedAutomatically(outcome);
+        return policy.isAwaitedByKafkaRunner(failure, settings);
     }
 
     private static String summary(Throwable failure) {

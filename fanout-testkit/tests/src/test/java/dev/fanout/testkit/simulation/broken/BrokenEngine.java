@@ -276,9 +276,9 @@ enum BrokenEngine {
 
     SAME_BATCH_IS_NO_EVIDENCE(
             "a poison event is not parked after only its own batch has succeeded",
-            "dev.fanout.internal.failure.RetryTracker",
-            "(failsAlone && ",
-            "(false && ",
+            "dev.fanout.internal.failure.PoisonRule",
+            "PROJECTION(Parameter.TRUSTS_BATCH)",
+            "PROJECTION",
             "BOUNDED_FATE"),
 
     FAILED_BATCH_NOT_SPLIT(
