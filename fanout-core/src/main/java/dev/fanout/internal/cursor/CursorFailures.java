@@ -82,6 +82,9 @@ final class CursorFailures {
                 delivery.reporter.declined(record);
             } else if (pacer.remainingPause().isZero()) {
                 pause(failure, record);
+            } else {
+                // Calls that overlap count as one attempt, and the pause that ends last applies.
+                pacer.pause(failure, Math.max(1, pauses));
             }
         } else if (culprit == null) {
             // With several threads the call has one entity, whose events may have been erased meanwhile.

@@ -38,10 +38,12 @@ final class CursorPacer {
         this.backoff = backoff;
     }
 
-    /** Starts a pause and returns its length: what the projection requested, or else the backoff for this attempt. */
+    /** Pauses for at least the returned time: what the projection requested, or else the backoff for this attempt. */
     Duration pause(Outcome failure, int attempt) {
         Duration length = failure instanceof Outcome.Retry retry ? FailurePolicy.pause(retry) : backoff.delay(attempt);
-        pause = new Deadline(platform.nanoTime(), length);
+        if (length.compareTo(remainingPause()) > 0) {
+            pause = new Deadline(platform.nanoTime(), length);
+        }
         return length;
     }
 
