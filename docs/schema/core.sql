@@ -264,10 +264,13 @@ CREATE TRIGGER refuse_old_node BEFORE INSERT ON fanout.node FOR EACH ROW WHEN (N
 -- table lease (V1)
 -- Who owns a lane ('lane/<n>') or a child's partition ('child/<name>/<partition>'). The token only grows.
 create table fanout.lease (
-    resource text not null,
-    node     bigint,
-    token    bigint not null default 0,
-    ended    boolean not null default false, -- its ownership was ended by others: the node commits nothing more, and may still be at it
+    resource   text not null,
+    node       bigint,
+    token      bigint not null default 0,
+    ended      boolean not null default false, -- its ownership was ended by others: the node commits nothing more, and may still be at it
+    deaths     integer not null default 0,
+    calling    text,
+    crashed_in text[] not null default '{}'::text[],
     PRIMARY KEY (resource)
 ) with (fillfactor=50);
 

@@ -93,7 +93,7 @@ final class CallRunner<T> {
             throw failure;
         }
         throttle.releaseUnused();
-        long wait = dispatcher.nextCallIn();
+        long wait = Math.max(dispatcher.nextCallIn(), delivery.crashGuard.nextCallIn());
         int entities = window.callable();
         int wanted = delivery.childRuntime.latestOnly() ? entities : window.unsettled();
         int permits = throttle.acquire(wait > 0 ? 0 : wanted);
@@ -138,6 +138,7 @@ final class CallRunner<T> {
     private @Nullable Call take(boolean isShared) {
         if (!isCurrent.getAsBoolean()
                 || storeFailure.get() != null
+                || delivery.crashGuard.nextCallIn() > 0
                 || !delivery.slice.mayStart()
                 || !pool.tryAcquire()) {
             return null;
@@ -251,6 +252,14 @@ final class CallRunner<T> {
         if (filterFailure != null) {
             return new DeliveryResult(List.of(filterFailure), false);
         }
+        return delivery.crashGuard.run(
+                call,
+                Boolean.FALSE.equals(takesBatches),
+                () -> invoke(call, nanos),
+                failure -> storeFailure.compareAndSet(null, failure));
+    }
+
+    private DeliveryResult invoke(Call call, long nanos) throws Exception {
         // Filling a queue or a child stream is the engine's own work.
         ChildSpec<T> spec = delivery.childRuntime.spec();
         Runnable stopWatching = spec.projection() == null && spec.transactional() == null ? () -> {} : pool.watch();

@@ -10,9 +10,11 @@ import dev.fanout.internal.lag.PartitionFailureBuffer;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.ratelimit.RateLimiter;
+import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.spi.Platform;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param unknownEventHandler receives the child's name and the reason when a projection reports an unknown event
  * @param erasures rises when the workers must drop the events that they hold, because some were erased
  * @param rateLimiter the rate limits of the node; null for none
+ * @param runningSuspect the timeout of the running call whose event was in a crash, if there is one
  */
 public record CursorContext(
         LogCache logCache,
@@ -36,7 +39,8 @@ public record CursorContext(
         AtomicLong erasures,
         @Nullable RateLimiter rateLimiter,
         HandlerTimes handlerTimes,
-        RetryScheduler retryScheduler) {
+        RetryScheduler retryScheduler,
+        AtomicReference<@Nullable Deadline> runningSuspect) {
 
     /** Returns a copy with another cache and other settings. */
     public CursorContext with(LogCache otherCache, Settings otherSettings) {
@@ -53,6 +57,7 @@ public record CursorContext(
                 erasures,
                 rateLimiter,
                 handlerTimes,
-                retryScheduler);
+                retryScheduler,
+                runningSuspect);
     }
 }

@@ -152,6 +152,7 @@ final class CursorFailures {
                 delivery.policy.isRetriedAutomatically(failure));
         dispatcher.release(call, () -> window.park(blocked));
         checkpointer.afterParking(() -> {
+            delivery.crashGuard.parked(record);
             if (blocked.automatic()) {
                 delivery.retryScheduler.parked(delivery.attachment, call.begun());
             }

@@ -72,6 +72,9 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
     private long seenErasures;
     private boolean fenced;
 
+    /** The end of the log at some time after the takeover, which no dead owner can have passed. */
+    private long suspectsEnd = Long.MAX_VALUE;
+
     private volatile boolean draining;
 
     public CursorWorker(
@@ -214,6 +217,7 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         if (pendingInvalidation.isRequested() && !reload()) {
             return NextStep.idleFor(context.settings().reconcileInterval());
         }
+        delivery.crashGuard.load();
         settle();
         Duration pause = pacer.remainingPause();
         if (!pause.isZero()) {
@@ -229,6 +233,9 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         }
         NextStep next = fill(wasDrained).orSooner(runner.run());
         boolean failed = settle();
+        if (delivery.crashGuard.hasSuspects() && isCurrent() && !delivery.window.isUrgent()) {
+            delivery.crashGuard.review(hasCaughtUp());
+        }
         long now = context.platform().nanoTime();
         return next.orSooner(checkpointer.nextStep())
                 .orSooner(delivery.batchDelivery.runBackgroundWork())
@@ -239,11 +246,34 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
                 .orSooner(failed || !isCurrent() || redelivery.hasWork() ? NextStep.NOW : NextStep.ON_SIGNAL);
     }
 
+    private boolean hasCaughtUp() {
+        try {
+            if (suspectsEnd == Long.MAX_VALUE
+                    && partitionReader.source().canLookAhead()
+                    && delivery.store
+                            .log()
+                            .read(
+                                    partition(),
+                                    reader.front(),
+                                    1,
+                                    1,
+                                    attachment().delay())
+                            .records()
+                            .isEmpty()) {
+                suspectsEnd = reader.front();
+            }
+        } catch (UnreadableException | OutOfMemoryError reportedByReader) {
+            return false;
+        }
+        return position() >= suspectsEnd && redelivery.isIdle();
+    }
+
     /** Handles failed calls and checkpoints the others. Returns whether any had failed. */
     private boolean settle() {
         boolean failed = failures.handleCalls();
         CursorCheckpointer.Timing timing = runner.timing();
         checkpointer.store(failed && !delivery.window.isUrgent() ? CursorCheckpointer.Timing.NOW : timing);
+        delivery.crashGuard.flush();
         return failed;
     }
 
@@ -307,7 +337,11 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         try {
             throttle.close();
             failures.handleCalls();
-            checkpointer.flush();
+            try {
+                checkpointer.flush();
+            } finally {
+                delivery.crashGuard.flush();
+            }
         } catch (FanoutException failure) {
             // The events are delivered again, as after any checkpoint that fails.
             LOG.debug("resource={} could not write its last checkpoint", lease.resource(), failure);

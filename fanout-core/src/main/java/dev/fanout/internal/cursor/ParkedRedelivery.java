@@ -81,6 +81,10 @@ final class ParkedRedelivery {
         return requested.get() || executions.keySet().stream().anyMatch(entity -> !window.contains(entity));
     }
 
+    boolean isIdle() {
+        return !requested.get() && executions.isEmpty();
+    }
+
     /** Returns the number of the request under which an entity's events are in the window. */
     int executedRequest(long entity) {
         Execution execution = Objects.requireNonNull(executions.get(entity));

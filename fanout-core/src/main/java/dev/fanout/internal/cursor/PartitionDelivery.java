@@ -66,6 +66,8 @@ final class PartitionDelivery<T> {
     final Window window;
     final CallSizer callSizer;
     final Dispatcher dispatcher;
+    final CrashGuard crashGuard;
+    final boolean isProjection;
     final int threads;
 
     /** Whether each transaction stores only its gate, and the cursor follows. See {@link GateCommits}. */
@@ -128,7 +130,7 @@ final class PartitionDelivery<T> {
         // In any other store, each transaction's checkpoint must follow the previous one.
         this.threads = isIndependent && !commitsGates ? 1 : spec.concurrency();
         this.window = new Window(memoryBudget, threads, child.latestOnly());
-        boolean isProjection = spec.projection() != null || spec.transactional() != null;
+        this.isProjection = spec.projection() != null || spec.transactional() != null;
         long now = platform.nanoTime();
         this.callSizer = new CallSizer(
                 memoryBudget, isProjection && !child.periodicWork().limitsItsCalls(), now);
@@ -137,8 +139,10 @@ final class PartitionDelivery<T> {
                 isProjection && child.deliveryContext() != null,
                 spec.transactional() != null,
                 spec.isTransactionPerEvent());
+        this.crashGuard = new CrashGuard(lease, this, context);
         this.dispatcher = new Dispatcher(
                 window, target, callSizer, new CallBudget(threads, settings, now), retryTracker, platform);
+        dispatcher.isolateWhile(crashGuard::isIsolated);
     }
 
     private BatchDelivery batchDelivery(@Nullable ForeignVersionDetector detector) {

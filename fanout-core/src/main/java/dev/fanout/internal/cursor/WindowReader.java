@@ -82,6 +82,11 @@ final class WindowReader {
         this.pausedUntil = platform.nanoTime();
     }
 
+    /** Returns the position after everything that was read. */
+    long front() {
+        return front;
+    }
+
     /** Returns whether the cursor has passed everything that was read. */
     boolean isDrained() {
         return front <= delivery.cursorState.position();

@@ -31,6 +31,7 @@ public final class Call {
     boolean pauses;
 
     boolean succeeded;
+    boolean isIsolated;
 
     /** Whether the call has taken a sample instead of the oldest entity. */
     boolean isSample;
@@ -51,6 +52,11 @@ public final class Call {
 
     public long begun() {
         return begun;
+    }
+
+    /** Returns whether the call has one event, and began while no other was running. */
+    public boolean isIsolated() {
+        return isIsolated;
     }
 
     public boolean isRetry() {

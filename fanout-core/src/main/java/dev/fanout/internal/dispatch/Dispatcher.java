@@ -17,6 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,6 +62,7 @@ public final class Dispatcher {
     private final Queue<Call> failed = new ArrayDeque<>();
     private final RetryShare retryShare = new RetryShare();
 
+    private BooleanSupplier isolated = () -> false;
     private int running;
     private int oldestFailures;
     private int permits = Integer.MAX_VALUE;
@@ -90,6 +92,15 @@ public final class Dispatcher {
         this.platform = platform;
     }
 
+    /** Hands out one event at a time while a condition holds. Must be called before the first {@link #take}. */
+    public void isolateWhile(BooleanSupplier condition) {
+        isolated = condition;
+    }
+
+    private boolean isBlocked() {
+        return pausing > 0 || (running > 0 && isolated.getAsBoolean());
+    }
+
     /**
      * Returns the next call, or null if none may start.
      *
@@ -104,7 +115,8 @@ public final class Dispatcher {
                 return null;
             }
             Call call = new Call(turn, now, retryTracker.health().failureSequence());
-            boolean single = target.oneEvent() || (perEvent && target.threads() > 1);
+            call.isIsolated = isolated.getAsBoolean();
+            boolean single = call.isIsolated || target.oneEvent() || (perEvent && target.threads() > 1);
             int limit = single ? 1 : Math.min(permits, sizer.events(perEvent, isShared));
             if (turn == Turn.RETRY) {
                 takeRetries(call, limit, perEvent || target.threads() > 1 ? 1 : budget.retriesPerCall());
@@ -132,7 +144,7 @@ public final class Dispatcher {
         boolean hasFirst = window.ready.entities() > 0;
         boolean yields = retryShare.isUsedUp(permits != Integer.MAX_VALUE, poolLimited, now)
                 && budget.next(hasFirst, false, now) == Turn.FIRST_ATTEMPT;
-        return pausing > 0 ? Turn.WAIT : budget.next(hasFirst, !yields && !window.retries.isEmpty(), now);
+        return isBlocked() ? Turn.WAIT : budget.next(hasFirst, !yields && !window.retries.isEmpty(), now);
     }
 
     /** Parked entities take turns with the others, which hold the cursor back. */
@@ -383,7 +395,7 @@ public final class Dispatcher {
             if (turn(now) != Turn.WAIT) {
                 return 0;
             }
-            return pausing > 0
+            return isBlocked()
                     ? Long.MAX_VALUE
                     : Math.max(1, budget.nextTurnIn(window.ready.entities() > 0, !window.retries.isEmpty(), now));
         }

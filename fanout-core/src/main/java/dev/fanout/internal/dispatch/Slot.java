@@ -98,6 +98,10 @@ public final class Slot {
         this.failedAttempts = attempts;
     }
 
+    public boolean isRequested() {
+        return isRequested;
+    }
+
     public int failedAttempts() {
         return failedAttempts;
     }

@@ -50,6 +50,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Supervises this process's part of the cluster. Runs the heartbeat and the reconciler, and passes each {@link
@@ -169,7 +170,8 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
                 new AtomicLong(),
                 rateLimiter,
                 lagMonitor.handlerTimes(),
-                housekeeping.retryScheduler());
+                housekeeping.retryScheduler(),
+                new AtomicReference<>());
         this.cursors = new LocalCursors<>(context, childRuntimeCache, rebuilds, cursorContext);
     }
 

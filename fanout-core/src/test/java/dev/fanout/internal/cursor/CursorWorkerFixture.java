@@ -82,7 +82,8 @@ final class CursorWorkerFixture implements LeaseGuard, RetryScheduler {
                         new AtomicLong(),
                         null,
                         new HandlerTimes(new PoolLimiter(null, platform)),
-                        this),
+                        this,
+                        null),
                 new WorkerHandle() {
                     @Override
                     public void signal() {

@@ -69,6 +69,7 @@ class ProjectionInvokerTest {
                         null,
                         null,
                         null,
+                        null,
                         null));
     }
 

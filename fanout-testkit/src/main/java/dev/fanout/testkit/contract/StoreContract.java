@@ -186,6 +186,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** Deaths of a lease's owners. */
+    @Nested
+    class NotingCrashes extends CrashNoteContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** Parked entities. */
     @Nested
     class Parking extends ParkedContract<T> {

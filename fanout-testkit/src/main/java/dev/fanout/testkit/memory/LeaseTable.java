@@ -5,8 +5,11 @@ import dev.fanout.spi.FencedException;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases.Held;
 import dev.fanout.spi.Leases.Node;
+import dev.fanout.spi.internal.CrashNotes.Crashes;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,6 +28,8 @@ final class LeaseTable {
     /** The tokens of revoked leases whose previous owners may still be running. */
     private final Map<String, Long> revoked = new TreeMap<>();
 
+    private final Map<String, Crashes> crashes = new TreeMap<>();
+    private final Map<String, String> notes = new TreeMap<>();
     private final UndoLog undoLog;
     private final Sequence numbers;
 
@@ -48,8 +53,48 @@ final class LeaseTable {
         undoLog.remove(nodes, no);
         leases().stream()
                 .filter(held -> held.node().equals(OptionalLong.of(no)))
-                .forEach(held -> undoLog.put(
-                        leases, held.resource(), new Held(held.resource(), OptionalLong.empty(), held.token())));
+                .forEach(held -> {
+                    endOwnership(held.resource(), isOwned(held.resource()));
+                    undoLog.put(leases, held.resource(), new Held(held.resource(), OptionalLong.empty(), held.token()));
+                });
+    }
+
+    private void endOwnership(String resource, boolean died) {
+        if (died) {
+            List<String> events = new ArrayList<>(crashes(resource).events());
+            Optional.ofNullable(notes.get(resource)).ifPresent(events::add);
+            undoLog.put(crashes, resource, new Crashes(crashes(resource).deaths() + 1, events));
+        }
+        undoLog.remove(notes, resource);
+    }
+
+    Crashes crashes(String resource) {
+        return crashes.getOrDefault(resource, Crashes.NONE);
+    }
+
+    void openNote(Lease lease, String event) {
+        fence(lease);
+        undoLog.put(notes, lease.resource(), event);
+    }
+
+    void closeNote(Lease lease, String event, int count) {
+        String resource = lease.resource();
+        if (isOwned(lease) && event.equals(notes.get(resource))) {
+            undoLog.remove(notes, resource);
+        }
+        List<String> events = new ArrayList<>(crashes(resource).events());
+        events.removeIf(event::equals);
+        events.addAll(Collections.nCopies(count, event));
+        undoLog.put(crashes, resource, new Crashes(crashes(resource).deaths(), events));
+    }
+
+    void resetDeaths(Lease lease) {
+        if (isOwned(lease)) {
+            undoLog.put(
+                    crashes,
+                    lease.resource(),
+                    new Crashes(0, crashes(lease.resource()).events()));
+        }
     }
 
     private boolean change(long no, UnaryOperator<Node> change) {
@@ -81,6 +126,7 @@ final class LeaseTable {
         if (token(resource) != seen) {
             return Optional.empty();
         }
+        endOwnership(resource, isOwned(resource) && !isOwned(new Lease(resource, node, seen)));
         undoLog.put(leases, resource, new Held(resource, OptionalLong.of(node), seen + 1));
         undoLog.remove(revoked, resource); // tokens restart after a sweep
         return Optional.of(new Lease(resource, node, seen + 1));
@@ -123,6 +169,7 @@ final class LeaseTable {
                 .filter(held -> held.node().isEmpty() && removed.test(held.resource()))
                 .toList();
         free.forEach(held -> undoLog.remove(leases, held.resource()));
+        free.forEach(held -> undoLog.remove(crashes, held.resource()));
         return free.size();
     }
 

@@ -5,6 +5,7 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.internal.CrashNotes;
 import dev.fanout.spi.internal.SharedPolls;
 import java.time.Duration;
 import java.time.Instant;
@@ -16,7 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Implements {@link Leases} in memory. */
-final class MemoryLeases implements Leases, SharedPolls {
+final class MemoryLeases implements Leases, SharedPolls, CrashNotes {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -120,6 +121,35 @@ final class MemoryLeases implements Leases, SharedPolls {
             if (database.leases.release(lease)) {
                 database.wakes.released(self);
             }
+            return true;
+        });
+    }
+
+    @Override
+    public Crashes crashes(Lease lease) {
+        return nodeConnection.read(() -> database.leases.crashes(lease.resource()));
+    }
+
+    @Override
+    public void openNote(Lease lease, String event) {
+        nodeConnection.write(() -> {
+            database.leases.openNote(lease, event);
+            return true;
+        });
+    }
+
+    @Override
+    public void closeNote(Lease lease, String event, int crashes) {
+        nodeConnection.write(() -> {
+            database.leases.closeNote(lease, event, crashes);
+            return true;
+        });
+    }
+
+    @Override
+    public void resetDeaths(Lease lease) {
+        nodeConnection.write(() -> {
+            database.leases.resetDeaths(lease);
             return true;
         });
     }

@@ -28,6 +28,7 @@ import dev.fanout.spi.Wakes;
 import dev.fanout.spi.internal.AcceptedLosses;
 import dev.fanout.spi.internal.AuditRecords;
 import dev.fanout.spi.internal.BoundedUnparking;
+import dev.fanout.spi.internal.CrashNotes;
 import dev.fanout.spi.internal.DeclaredDelays;
 import dev.fanout.spi.internal.ErasureEvidence;
 import dev.fanout.spi.internal.Extensions;
@@ -114,6 +115,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         extensions.register(PendingChanges.class, documentChanges);
         extensions.register(ErasureEvidence.class, erasures);
         extensions.register(FilterHistories.class, attachments);
+        extensions.register(CrashNotes.class, leases);
         extensions.register(GateCommits.class, GateCommits.SUPPORTED);
         extensions.register(HistoryPolicies.class, history);
         extensions.register(InstanceProbes.class, claims);

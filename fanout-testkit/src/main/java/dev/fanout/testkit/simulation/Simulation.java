@@ -115,6 +115,7 @@ public final class Simulation {
         queueWorkload.finish();
         cluster.close();
         QuietPhase.runIfSelected(options.seed(), context);
+        CrashPhase.runIfSelected(options.seed(), context);
         SlowHandlerPhase.runIfSelected(options.seed(), context, context.trace());
         context.throwIfViolated();
         return new Report(

@@ -30,6 +30,7 @@ record UnreliableCalls(Object target, Connection connection) implements Invocati
             "changes",
             "contents",
             "count",
+            "crashes",
             "cursor",
             "depths",
             "earlier",

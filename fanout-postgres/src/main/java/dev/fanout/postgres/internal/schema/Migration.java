@@ -68,6 +68,7 @@ record Migration(String version, String script, int checksum) {
         "V37__transient_failures.sql",
         "V38__replication_and_upgrades.sql",
         "V39__selective_claims.sql",
+        "V40__crash_notes.sql",
     };
 
     static int count() {

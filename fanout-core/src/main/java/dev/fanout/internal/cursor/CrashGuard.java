@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.cursor;
+
+import dev.fanout.Outcome;
+import dev.fanout.internal.delivery.DeliveryResult;
+import dev.fanout.internal.delivery.TimeSlice;
+import dev.fanout.internal.dispatch.Call;
+import dev.fanout.internal.dispatch.Slot;
+import dev.fanout.internal.runtime.Deadline;
+import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.CrashNotes;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds and parks an event that kills its process. The store counts the deaths of a partition's owners ({@link CrashNotes}).
+ * The <em>suspects</em> are the events that a dead owner may have reached, and an owner that passes them resets the count.
+ *
+ * <p>After two deaths the partition is <em>isolated</em>: it runs one event at a time, with a stored note around each call.
+ * Three deaths during an event's calls park it. A death also hits the process's other calls, so two rules protect those:
+ *
+ * <ul>
+ *   <li>Of the events that were in a crash, a node calls only one at a time.
+ *   <li>An event's last call waits for two lease lengths. A process that dies for another reason mostly does so before.
+ * </ul>
+ *
+ * <p>Thread-safe. {@link #isIsolated} runs under the window's lock, and so takes no other.
+ */
+final class CrashGuard {
+
+    private static final SanitizingLogger LOG = SanitizingLogger.of(CursorWorker.class);
+    private static final int DEATHS_TO_ISOLATE = 2;
+    private static final int CRASHES_TO_PARK = 3;
+    private static final Duration POLL = Duration.ofMillis(100);
+
+    /** An owner checkpoints after a batch, or a time slice per thread. This multiple of either limits the suspects. */
+    private static final int MARGIN = 4;
+
+    /** The part of a call that may be the cost of its own transaction, which the dead owner did not have. */
+    private static final long CALL_OVERHEAD = Duration.ofMillis(20).toNanos();
+
+    private final Lease lease;
+    private final PartitionDelivery<?> delivery;
+    private final @Nullable CrashNotes notes;
+    private final AtomicReference<@Nullable Deadline> nodeSuspect;
+    private final Deadline lastCallDelay;
+    private final Map<String, Integer> crashes = new ConcurrentHashMap<>();
+    private final Map<String, Integer> unstored = new ConcurrentHashMap<>();
+    private volatile int deaths;
+    private volatile @Nullable Deadline delay;
+    private boolean loaded;
+
+    // The calls of suspects. Guarded by this.
+    private int running;
+    private int calls;
+    private long events;
+    private long nanos;
+
+    CrashGuard(Lease lease, PartitionDelivery<?> delivery, CursorContext context) {
+        Store<?> store = delivery.store.store();
+        this.lease = lease;
+        this.delivery = delivery;
+        this.notes = store == null || !delivery.isProjection
+                ? null
+                : store.extension(CrashNotes.class).orElse(null);
+        this.nodeSuspect = context.runningSuspect();
+        this.lastCallDelay =
+                new Deadline(now(), context.settings().leaseLength().multipliedBy(2));
+    }
+
+    /** Reads the lease's record, once. MUST precede the first call. */
+    void load() {
+        if (notes != null && !loaded) {
+            CrashNotes.Crashes stored = notes.crashes(lease);
+            stored.events().forEach(event -> crashes.merge(event, 1, Integer::sum));
+            deaths = stored.deaths();
+            loaded = true;
+            if (deaths >= DEATHS_TO_ISOLATE) {
+                LOG.info("resource={} delivers single events for a while, after deaths={}", lease.resource(), deaths);
+            }
+        }
+    }
+
+    /** Stores the counts that have changed outside a call, or whose write has failed. */
+    void flush() {
+        unstored.forEach((event, count) -> {
+            Objects.requireNonNull(notes).closeNote(lease, event, count);
+            unstored.remove(event);
+        });
+    }
+
+    boolean hasSuspects() {
+        return deaths > 0;
+    }
+
+    /** A requeued culprit isolates the partition at once. */
+    boolean isIsolated() {
+        return deaths >= DEATHS_TO_ISOLATE
+                || (!crashes.isEmpty()
+                        && crashes.keySet().stream()
+                                .map(CrashGuard::entityOf)
+                                .anyMatch(delivery.window::isRedelivering));
+    }
+
+    /** Returns the nanoseconds until a postponed call may be taken again. */
+    long nextCallIn() {
+        Deadline current = delay;
+        return current == null ? 0 : current.remaining(now()).toNanos();
+    }
+
+    /** Resets the deaths if the suspects are passed, as they are once the cursor has {@code caughtUp}. */
+    void review(boolean caughtUp) {
+        synchronized (this) {
+            if (running > 0 || !(caughtUp || isBeyondSuspects())) {
+                return;
+            }
+        }
+        Objects.requireNonNull(notes).resetDeaths(lease);
+        deaths = 0;
+    }
+
+    private boolean isBeyondSuspects() {
+        int slices = MARGIN * delivery.threads;
+        return calls >= slices
+                && (nanos >= slices * TimeSlice.LENGTH || events >= (long) MARGIN * delivery.settings.slabRecords());
+    }
+
+    /**
+     * Runs a call, postpones it, or parks its event.
+     *
+     * @param onStoreFailure receives a failure that follows the call, and so must not replace its result
+     */
+    DeliveryResult run(Call call, boolean perEvent, Callable<DeliveryResult> body, Consumer<Exception> onStoreFailure)
+            throws Exception {
+        // Single events take a batch handler far longer than they took the dead owner.
+        Callable<DeliveryResult> counted = () -> count(body, perEvent || !call.isIsolated());
+        if (!call.isIsolated()) {
+            return counted.call();
+        }
+        Slot slot = call.slots().get(0);
+        String event = keyOf(slot.record());
+        int before = crashes.getOrDefault(event, 0);
+        if (before >= CRASHES_TO_PARK) {
+            String cause = "the process died repeatedly while it handled "
+                    + slot.record().event().entity() + " version "
+                    + slot.record().event().version()
+                    + "; look for an OutOfMemoryError or an exit in the handler before you requeue it";
+            return new DeliveryResult(List.of(Outcome.park(cause)), false);
+        }
+        Deadline turn = new Deadline(now(), delivery.settings.handlerTimeout());
+        boolean isEarly = before == CRASHES_TO_PARK - 1 && !slot.isRequested() && !lastCallDelay.isExpired(now());
+        if (isEarly || (before > 0 && !tryTake(turn))) {
+            delay = isEarly ? lastCallDelay : new Deadline(now(), POLL);
+            return DeliveryResult.NOT_CALLED;
+        }
+        CrashNotes store = Objects.requireNonNull(notes);
+        try {
+            store.openNote(lease, event);
+            DeliveryResult result = delivery.slice.mayStart() ? counted.call() : DeliveryResult.NOT_CALLED;
+            if (!result.outcomes().isEmpty()) {
+                crashes.remove(event);
+            }
+            return result;
+        } finally {
+            nodeSuspect.compareAndSet(turn, null);
+            try {
+                store.closeNote(lease, event, crashes.getOrDefault(event, 0));
+            } catch (RuntimeException failure) {
+                unstored.put(event, crashes.getOrDefault(event, 0));
+                onStoreFailure.accept(failure);
+            }
+        }
+    }
+
+    /** A turn expires, so that a call that hangs blocks no other partition. */
+    private boolean tryTake(Deadline turn) {
+        Deadline other = nodeSuspect.get();
+        return (other == null || other.isExpired(now())) && nodeSuspect.compareAndSet(other, turn);
+    }
+
+    private DeliveryResult count(Callable<DeliveryResult> body, boolean timed) throws Exception {
+        if (!hasSuspects() || !beginSuspect()) {
+            return body.call();
+        }
+        long begun = now();
+        int acknowledged = 0;
+        try {
+            DeliveryResult result = body.call();
+            acknowledged = result.acknowledged();
+            return result;
+        } finally {
+            synchronized (this) {
+                running--;
+                calls++;
+                events += acknowledged;
+                nanos += timed ? Math.max(0, now() - begun - CALL_OVERHEAD) : 0;
+            }
+        }
+    }
+
+    private synchronized boolean beginSuspect() {
+        boolean isSuspect = !isBeyondSuspects();
+        running += isSuspect ? 1 : 0;
+        return isSuspect;
+    }
+
+    /** Records that an event is stored as parked. A culprit gets one more call when it is requeued. */
+    void parked(LogRecord record) {
+        String event = keyOf(record);
+        if (crashes.getOrDefault(event, 0) >= CRASHES_TO_PARK) {
+            crashes.put(event, CRASHES_TO_PARK - 1);
+            unstored.put(event, CRASHES_TO_PARK - 1);
+        }
+    }
+
+    /** The key is a stored format. A latest-only child may get another version after each death. */
+    private String keyOf(LogRecord record) {
+        return record.entityNo() + ":"
+                + (delivery.childRuntime.latestOnly() ? 0 : record.event().version());
+    }
+
+    private static long entityOf(String key) {
+        return Long.parseLong(key.substring(0, key.indexOf(':')));
+    }
+
+    private long now() {
+        return delivery.platform.nanoTime();
+    }
+}
