@@ -7,12 +7,14 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.DocumentOperations;
 import dev.fanout.spi.internal.EmptiedSchemas;
 import dev.fanout.spi.internal.NodeVersions;
+import dev.fanout.spi.internal.PoolUsage;
 import dev.fanout.spi.internal.Promotions;
 import dev.fanout.spi.internal.TableSizes;
 import dev.fanout.spi.internal.engine.PeriodicWork;
@@ -29,7 +31,6 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.postgresql.ds.PGSimpleDataSource;
 
 /** Checks that wrapping a store, or a part of it, cannot turn a feature off. */
 @Tag("long")
@@ -51,7 +52,7 @@ class StoreWrappersTest {
     @Test
     void the_postgres_store_has_every_extension_behind_any_wrapper() {
         assertThat(EXTENSIONS).hasSizeGreaterThanOrEqualTo(14);
-        try (PostgresStore store = PostgresStore.of(new PGSimpleDataSource())) {
+        try (PostgresStore store = PostgresStore.of(new HikariDataSource())) {
             assertThat(withWrappers(store))
                     .allSatisfy(each -> assertThat(missingFrom(each)).isEmpty());
         }
@@ -67,6 +68,7 @@ class StoreWrappersTest {
                                     DocumentOperations.class,
                                     EmptiedSchemas.class,
                                     NodeVersions.class,
+                                    PoolUsage.class,
                                     Promotions.class,
                                     TableSizes.class));
         }
