@@ -104,28 +104,14 @@ final class CursorFailures {
         long entity = record.entityNo();
         long now = delivery.platform.nanoTime();
         int attempts = retryTracker.failed(record, failure, now, culprit.page()::hasSucceeded);
-        if (retryTracker.takeIfPoison(entity, now, hasTooLittleTraffic(now))
-                || takeIfAtBarrier(entity, failure, attempts)) {
+        boolean holdsBarrier = delivery.sealedSet >= 0 && window.ready() == 0;
+        if (retryTracker.takeIfPoison(entity, now, hasTooLittleTraffic(now), holdsBarrier)) {
             park(call, culprit, failure, attempts, 0);
         } else {
             dispatcher.release(call, () -> reader.evict(entity));
             Duration pause = retryTracker.nextRetryIn(now).orElse(Duration.ZERO);
             delivery.reporter.failed(failure, record, delivery.cursorState.position(), pause);
         }
-    }
-
-    /**
-     * Stops tracking an entity that holds up a repartition, if it will be retried after parking. The events whose success
-     * could rule out an outage wait behind the barrier.
-     */
-    private boolean takeIfAtBarrier(long entity, Outcome failure, int attempts) {
-        boolean isRetried = delivery.policy.isRetriedAutomatically(failure)
-                || !delivery.policy.schedule().isEmpty();
-        boolean parks = delivery.sealedSet >= 0 && attempts > 1 && window.ready() == 0 && isRetried;
-        if (parks) {
-            retryTracker.drop(entity);
-        }
-        return parks;
     }
 
     /**

@@ -30,6 +30,8 @@ public record FailureState(int attempts, int counted, Set<Fact> facts) {
         /** There was too little traffic to decide for all of {@code undecidedFor}. */
         QUIET_TOO_LONG,
         RETRIES_BEHIND,
+        /** A repartition waits for the entity, and so do the events whose success could rule out an outage. */
+        HOLDS_BARRIER,
         REQUEUED,
         /** A declared schedule has requeued the event. */
         SCHEDULED

@@ -130,21 +130,27 @@ public final class RetryTracker {
      * @param noOtherTraffic whether there is nothing else to deliver, so that nothing else can succeed
      */
     public synchronized boolean takeIfPoison(long entity, long now, boolean noOtherTraffic) {
+        return takeIfPoison(entity, now, noOtherTraffic, false);
+    }
+
+    /** Also considers whether the entity {@linkplain Fact#HOLDS_BARRIER holds up a repartition}. */
+    public synchronized boolean takeIfPoison(long entity, long now, boolean noOtherTraffic, boolean holdsBarrier) {
         RetryState state = failing.get(entity);
-        boolean poison = state != null && isPoison(state, now, noOtherTraffic);
+        boolean poison = state != null && isPoison(state, now, noOtherTraffic, holdsBarrier);
         if (poison) {
             drop(entity);
         }
         return poison;
     }
 
-    private boolean isPoison(RetryState state, long now, boolean noOtherTraffic) {
+    private boolean isPoison(RetryState state, long now, boolean noOtherTraffic, boolean holdsBarrier) {
         boolean mayBeBehind = state.last.has(Fact.AUTOMATIC) && !childHealth.hasRecoveredSince(now - MAX_OVERDUE);
         boolean isOld = now - state.firstFailedAt >= settings.undecidedFor().toNanos();
         FailureState known = state.last
                 .with(Fact.SUCCESS_SINCE_FIRST, childHealth.hasSucceededSince(state.firstFailure))
                 .with(Fact.ALONE_IN_BATCH, childHealth.isSingleFailure() && state.batchSucceeded.getAsBoolean())
                 .with(Fact.RETRIES_BEHIND, mayBeBehind && isBacklogged(now))
+                .with(Fact.HOLDS_BARRIER, holdsBarrier)
                 .with(Fact.QUIET_TOO_LONG, noOtherTraffic && isOld);
         return rule.judge(known, settings.attempts()) == FailureVerdict.POISON;
     }
