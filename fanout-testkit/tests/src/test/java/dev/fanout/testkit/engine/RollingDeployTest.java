@@ -184,7 +184,7 @@ class RollingDeployTest {
         node().attaches(child("assets").queue());
         Node next = node().replacesIt(child("orders").projection(new Deliveries()));
 
-        assertThat(next.nodes()).flatMap(Leases.Node::children).containsExactly("c");
+        assertThat(next.nodes()).flatMap(Leases.Node::children).containsExactlyInAnyOrder("c", "#no-reset(c)");
     }
 
     @Test
