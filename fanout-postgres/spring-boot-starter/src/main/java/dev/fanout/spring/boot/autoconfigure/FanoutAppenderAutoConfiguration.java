@@ -34,7 +34,11 @@ public final class FanoutAppenderAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static TransactionTracker fanoutTransactionTracker(Environment environment) {
+    static TransactionTracker fanoutTransactionTracker(
+            Environment environment, ObjectProvider<PublishedEventListener> listener) {
+        // Created first, the listener is destroyed last. Once Spring has removed it, a transaction would commit without
+        // its events.
+        listener.getIfUnique();
         Publish publish =
                 Binder.get(environment).bind("fanout.publish", Publish.class).orElse(Publish.IMMEDIATE);
         return new TransactionTracker(publish == Publish.AT_COMMIT);
@@ -50,7 +54,8 @@ public final class FanoutAppenderAutoConfiguration {
     // A child context also publishes to its parent, so a listener in each would append every event twice.
     @Bean
     @ConditionalOnMissingBean
-    PublishedEventListener fanoutPublishedEventListener(
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static PublishedEventListener fanoutPublishedEventListener(
             ObjectProvider<EventAppender> appender, ListableBeanFactory beans) {
         return new PublishedEventListener(appender::getObject, () -> DataSourceSelection.select(beans));
     }

@@ -35,6 +35,7 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -169,6 +170,38 @@ class FanoutHandlerTest {
         assertThat(jdbc.queryForList("select child || ' ' || kind from fanout.attachment", String.class))
                 .containsExactlyInAnyOrder("send-confirmation PLAIN", "reserve-stock TRANSACTIONAL");
         assertThat(streams()).containsExactly("order {order} 7d");
+    }
+
+    static class LastOrder implements DisposableBean {
+        private final ApplicationContext context;
+        private final JdbcTemplate jdbc;
+        private final TransactionTemplate transactions;
+
+        LastOrder(ApplicationContext context, JdbcTemplate jdbc, PlatformTransactionManager manager) {
+            this.context = context;
+            this.jdbc = jdbc;
+            this.transactions = new TransactionTemplate(manager);
+        }
+
+        @Override
+        public void destroy() {
+            transactions.executeWithoutResult(status -> {
+                jdbc.update("insert into last_order default values");
+                received.add("inserted");
+                context.publishEvent(new Placed("last"));
+            });
+        }
+    }
+
+    @Test
+    void a_transaction_during_the_shutdown_never_commits_without_its_event() {
+        jdbc.execute("drop table if exists last_order; create table last_order ()");
+        application(Log.class, LastOrder.class)
+                .run(context -> assertThat(context).hasNotFailed());
+
+        assertThat(received).containsExactly("inserted");
+        assertThat(jdbc.queryForObject("select count(*) from fanout.event", Long.class))
+                .isEqualTo(jdbc.queryForObject("select count(*) from last_order", Long.class));
     }
 
     static class ParallelTransactions {
