@@ -33,9 +33,14 @@ public final class ProjectionCapabilities {
         if (projection instanceof ProjectionAdapter adapter && !adapter.isCreated()) {
             return false;
         }
-        return projection != null
-                && generations(child) == null
-                && !implementsReset(projection, child.transactional() == null ? 0 : 1);
+        try {
+            return projection != null
+                    && generations(child) == null
+                    && !implementsReset(projection, child.transactional() == null ? 0 : 1);
+        } catch (LinkageError optionalDependency) {
+            // Reflection loads the parameter types of every public method.
+            return false;
+        }
     }
 
     /** Returns the generations of a child's store, or null if it has only one. */
