@@ -13,6 +13,7 @@ import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.CrashNotes;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -56,6 +57,7 @@ final class CrashGuard {
     private final Deadline lastCallDelay;
     private final Map<String, Integer> crashes = new ConcurrentHashMap<>();
     private final Map<String, Integer> unstored = new ConcurrentHashMap<>();
+    private final Map<String, Thread> openNotes = new ConcurrentHashMap<>();
     private volatile int deaths;
     private volatile @Nullable Deadline delay;
     private boolean loaded;
@@ -96,6 +98,16 @@ final class CrashGuard {
         unstored.forEach((event, count) -> {
             Objects.requireNonNull(notes).closeNote(lease, event, count);
             unstored.remove(event);
+        });
+    }
+
+    /** Closes the note of a call that outlasts a shutdown, unless that call has caused it with {@link System#exit}. */
+    void abandonCall() {
+        openNotes.forEach((event, thread) -> {
+            if (Arrays.stream(thread.getStackTrace())
+                    .noneMatch(frame -> frame.getClassName().equals("java.lang.Shutdown"))) {
+                Objects.requireNonNull(notes).closeNote(lease, event, crashes.getOrDefault(event, 0));
+            }
         });
     }
 
@@ -166,12 +178,14 @@ final class CrashGuard {
         CrashNotes store = Objects.requireNonNull(notes);
         try {
             store.openNote(lease, event);
+            openNotes.put(event, Thread.currentThread());
             DeliveryResult result = delivery.slice.mayStart() ? counted.call() : DeliveryResult.NOT_CALLED;
             if (!result.outcomes().isEmpty()) {
                 crashes.remove(event);
             }
             return result;
         } finally {
+            openNotes.remove(event);
             nodeSuspect.compareAndSet(turn, null);
             try {
                 store.closeNote(lease, event, crashes.getOrDefault(event, 0));

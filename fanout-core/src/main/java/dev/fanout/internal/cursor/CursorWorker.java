@@ -146,6 +146,11 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         handle.signal();
     }
 
+    /** Records that the node stops without waiting for the running call, which is then no crash. Thread-safe. */
+    public void abandonCall() {
+        delivery.crashGuard.abandonCall();
+    }
+
     /** Sets the index of the sealed partition set that the child reads, or -1 if it reads the current set. */
     public void setSealedSet(int set) {
         delivery.sealedSet = set;

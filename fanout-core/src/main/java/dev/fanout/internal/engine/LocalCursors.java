@@ -155,6 +155,10 @@ final class LocalCursors<T> {
         cursors.values().forEach(CursorWorker::onErasure);
     }
 
+    void abandonCalls() {
+        cursors.values().forEach(CursorWorker::abandonCall);
+    }
+
     void parkedRequestArrived() {
         cursors.values().forEach(CursorWorker::parkedRequestArrived);
     }

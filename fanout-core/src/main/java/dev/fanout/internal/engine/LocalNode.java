@@ -229,6 +229,9 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         if (passes.isDone()) {
             inTime &= runAsync("release leases", reconciler::releaseAll, graceDeadline);
         }
+        if (!inTime) {
+            runAsync("close crash notes", cursors::abandonCalls, graceDeadline);
+        }
         inTime &= await(pruning, deadline);
         inTime &= await(firing, deadline);
         inTime &= runAsync("stop listening", stopListening, graceDeadline);
