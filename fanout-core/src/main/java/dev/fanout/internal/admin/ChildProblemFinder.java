@@ -21,9 +21,11 @@ import dev.fanout.internal.lag.HandlerOutageStatusStore;
 import dev.fanout.internal.ratelimit.ThrottledChildren;
 import dev.fanout.internal.rebuild.RebuildCoordinator;
 import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.CrashNotes;
 import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.ProblemKind;
 import dev.fanout.spi.internal.ScheduledRetries;
@@ -58,6 +60,9 @@ final class ChildProblemFinder {
 
     /** Precedes the remedy for a late child of which a delivery has failed recently. */
     static final String FIX_FAILURES = "If deliveries keep failing, fix that first. Otherwise: ";
+
+    static final String FIND_CRASH = "Restart the processes, and look in their logs for an OutOfMemoryError or an exit."
+            + " If an event is the cause, fanout parks it within five deaths.";
 
     private final Store<?> store;
     private final Survey survey;
@@ -253,12 +258,30 @@ final class ChildProblemFinder {
 
     /** In a partial outage the cursor advances between the failures, so none of them is current. */
     private Problem lagging(Subject child, ProblemKind kind, String condition, String remedy) {
+        if (isIsolated(child)) {
+            return child.delayed(
+                    kind,
+                    "is " + kind.id(),
+                    "its owners keep dying at the same place, so its events run one at a time"
+                            + recentFailure(child).map(text -> "; " + text).orElse(""),
+                    FIND_CRASH);
+        }
         Optional<String> failure = recentFailure(child);
         return child.delayed(
                 kind,
                 "is " + kind.id(),
                 failure.orElse("no delivery is failing") + "; " + suspect(child, condition),
                 failure.isPresent() ? FIX_FAILURES + remedy : remedy);
+    }
+
+    private boolean isIsolated(Subject child) {
+        CrashNotes notes = store.extension(CrashNotes.class).orElse(null);
+        return notes != null
+                && !Set.of("STREAM", "QUEUE").contains(child.attachment().kind())
+                && survey.leases().stream()
+                        .filter(held -> held.resource().startsWith("child/" + child.name() + "/"))
+                        .map(held -> new Lease(held.resource(), held.node().orElse(0), held.token()))
+                        .anyMatch(lease -> notes.crashes(lease).deaths() >= CrashNotes.DEATHS_TO_ISOLATE);
     }
 
     /** Ignores a failure from before the backlog, unless an entity is parked, which can wait hours for its next attempt. */
@@ -344,13 +367,15 @@ final class ChildProblemFinder {
                         .findFirst()
                         .map(difference -> "a drill found a difference: " + firstLine(difference))
                         .orElse(
-                                "its store was emptied, the database was restored, or a rebuild was cancelled or forced");
+                                "it may lack events for one of these reasons: a release or service with another filter passed them, "
+                                        + "its store was emptied, the database was restored, or a rebuild was cancelled or forced");
         ProblemKind kind = lost > 0 ? ProblemKind.LOST_RECORDS : ProblemKind.NEEDS_REBUILD;
         if (Set.of("STREAM", "QUEUE").contains(child.attachment().kind())
                 || live.stream().anyMatch(node -> node.children().contains(NodeCapabilities.withoutReset(name)))) {
             String resolve = "`fanout resolve " + kind.id();
             String remedy = "Check its effects, because it has no reset() for a rebuild. Then accept the loss with "
-                    + resolve + " " + name + "`, or for every child with " + resolve + " --all`.";
+                    + resolve + " " + name + "`, or for every child with " + resolve
+                    + " --all`. Resolving delivers no missed event.";
             return Optional.of(kind.problem(name, name + " needs a rebuild", cause, remedy));
         }
         return Optional.of(kind.problem(

@@ -208,7 +208,8 @@ final class ProblemFinder {
 
     /** Names the handler as the cause of a lag, if its node has reported it as slow. Failures also take its time. */
     private Problem withSlowHandler(Problem found) {
-        if (!ProblemKind.LATE.is(found) && !ProblemKind.STUCK.is(found)) {
+        if ((!ProblemKind.LATE.is(found) && !ProblemKind.STUCK.is(found))
+                || found.remedy().equals(ChildProblemFinder.FIND_CRASH)) {
             return found;
         }
         boolean failed = found.remedy().startsWith(ChildProblemFinder.FIX_FAILURES);

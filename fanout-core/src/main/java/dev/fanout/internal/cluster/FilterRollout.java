@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  *
  * <p>A filter takes precedence over one that it covers. If neither covers the other, the newer one does.
+ * If two services use one name for different event types, the first takes precedence, and the second never passes its events.
  */
 public final class FilterRollout {
 
@@ -69,6 +70,9 @@ public final class FilterRollout {
     /** Since when a child has waited for a node with a filter. */
     private final Map<Awaited, Long> waitingSince = new ConcurrentHashMap<>();
 
+    private final Map<String, String> originNotes = new ConcurrentHashMap<>();
+
+    private volatile Set<String> taken = Set.of();
     private volatile Layout layout = new Layout(List.of(), List.of());
     private volatile List<Node> alive = List.of();
     private volatile Set<Set<String>> reviewed = Set.of();
@@ -97,10 +101,23 @@ public final class FilterRollout {
         return alive;
     }
 
+    /** Sets the {@link HandlerLineage} note to store at the start. */
+    void origin(String child, String note) {
+        originNotes.put(child, note);
+    }
+
+    /** Returns the children whose names another service used first, whether or not it is running. */
+    Set<String> taken() {
+        return taken;
+    }
+
     /** Notes that this process's filters have run. MUST precede joining, so that a node that ends at once is not awaited for long. */
     public void starting() {
         waitingSince.clear();
         reviewed = Set.of();
+        if (histories != null) {
+            originNotes.forEach((child, note) -> histories.updateFilterHistory(child, Set.of(note), Set.of(), "", ""));
+        }
         for (Rollout rollout : read(children.all())) {
             if (!rollout.hasNote(RAN, rollout.own)) {
                 rollout.update(Set.of(RAN + rollout.own.fingerprint()), Set.of(), rollout.own);
@@ -122,6 +139,10 @@ public final class FilterRollout {
             rollouts.forEach(Rollout::review);
             contested = rollouts.stream()
                     .filter(Rollout::isContested)
+                    .map(rollout -> rollout.child)
+                    .collect(Collectors.toSet());
+            taken = rollouts.stream()
+                    .filter(Rollout::isTaken)
                     .map(rollout -> rollout.child)
                     .collect(Collectors.toSet());
             reviewed = advertised;
@@ -183,6 +204,7 @@ public final class FilterRollout {
         private final List<String> order;
         private final List<DeclaredFilter> others;
         private final Set<String> notes;
+        private final HandlerLineage lineage;
         private String current;
 
         Rollout(FilterHistories source, ChildSpec<?> spec, FilterHistory history) {
@@ -195,6 +217,7 @@ public final class FilterRollout {
                     .map(text -> parsed.computeIfAbsent(text, DeclaredFilter::parse))
                     .toList();
             this.notes = new HashSet<>(history.notes());
+            this.lineage = new HandlerLineage(own, notes);
             this.current = history.current();
         }
 
@@ -209,7 +232,8 @@ public final class FilterRollout {
                     return false;
                 }
             }
-            if (accepting.stream().anyMatch(other -> isExpected(other) && waitsFor(other, type))) {
+            if (accepting.stream()
+                    .anyMatch(other -> isOfFirstService(other) || (isExpected(other) && waitsFor(other, type)))) {
                 return false;
             }
             accepting.forEach(other -> noteMissed(other, type));
@@ -222,6 +246,21 @@ public final class FilterRollout {
                             rejectsAllTypesOf(own, other) && rejectsAllTypesOf(other, own) && isLive(child, other));
         }
 
+        boolean isTaken() {
+            return others.stream().anyMatch(this::isOfFirstService);
+        }
+
+        private boolean isOfOtherService(DeclaredFilter other) {
+            return lineage.excludes(other) && rejectsAllTypesOf(own, other) && rejectsAllTypesOf(other, own);
+        }
+
+        private boolean isOfFirstService(DeclaredFilter other) {
+            return isOfOtherService(other)
+                    && others.stream()
+                            .takeWhile(one -> !isNewer(one) && !lineage.includes(one))
+                            .anyMatch(lineage::excludes);
+        }
+
         private static boolean rejectsAllTypesOf(DeclaredFilter filter, DeclaredFilter other) {
             Set<String> types = other.declarative().types();
             return !types.isEmpty() && types.stream().noneMatch(filter.declarative()::passesType);
@@ -232,7 +271,9 @@ public final class FilterRollout {
         }
 
         private boolean takesPrecedence(DeclaredFilter other) {
-            return !own.covers(other) && (other.covers(own) || isNewer(other));
+            return isOfOtherService(other)
+                    ? isOfFirstService(other)
+                    : !own.covers(other) && (other.covers(own) || isNewer(other));
         }
 
         private boolean isExpected(DeclaredFilter other) {
@@ -274,7 +315,13 @@ public final class FilterRollout {
                 report(
                         "a process declared a filter that accepts events of type '" + type
                                 + "', but no node runs with it." + " The child now filters these events",
-                        "Unless that release was rolled back for good, deploy it and rebuild the child");
+                        "Unless that release was rolled back for good or its handler was renamed, deploy it and "
+                                + repair());
+            } else if (isOfOtherService(other) && !notes.containsAll(added)) {
+                report(
+                        "a second service used this name for events of type '" + type
+                                + "', and its handler has missed some",
+                        "Rename the handler in that service, and check its effects");
             }
             if (awaited || !notes.containsAll(added)) {
                 // The other filter ceases to be the current one, so that the next process that declares it is awaited
@@ -288,7 +335,9 @@ public final class FilterRollout {
 
         /** Marks the child if this node is to run it, and wants events that it has missed. */
         void review() {
-            if (!isLive(child, own) || others.stream().anyMatch(one -> takesPrecedence(one) && isLive(child, one))) {
+            if (!isLive(child, own)
+                    || isTaken()
+                    || others.stream().anyMatch(one -> takesPrecedence(one) && isLive(child, one))) {
                 return;
             }
             Set<String> wanted = notes.stream().filter(this::isWanted).collect(Collectors.toSet());
@@ -313,7 +362,7 @@ public final class FilterRollout {
                 report(
                         "the child's filter has changed while nodes of an earlier fanout version run it. They pass the"
                                 + " events that only the new filter accepts",
-                        "Finish the rollout, and rebuild the child if such events were appended meanwhile");
+                        "Finish the rollout, and " + repair() + " if such events were appended meanwhile");
             }
         }
 
@@ -345,8 +394,15 @@ public final class FilterRollout {
             current = current.equals(replaced.text()) ? own.text() : current;
         }
 
+        private String repair() {
+            return capabilities.names().contains(NodeCapabilities.withoutReset(child))
+                    ? "check the handler's effects"
+                    : "rebuild the child";
+        }
+
         private void report(String cause, String remedy) {
-            String steps = remedy + ". Then run `fanout resolve filter_rollout " + child + "`.";
+            String steps = remedy + ". Then run `fanout resolve filter_rollout " + child
+                    + "`, which accepts the missed events.";
             store.distances()
                     .report(ProblemKind.FILTER_ROLLOUT.problem(child, cause, steps), ProblemKind.UNTIL_RESOLVED);
         }

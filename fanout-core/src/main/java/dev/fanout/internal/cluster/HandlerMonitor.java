@@ -65,6 +65,12 @@ public final class HandlerMonitor {
                             Filters.fingerprint(handler.code()),
                             filter.fingerprint(),
                             config.handlers().application()));
+            if (!config.handlers().application().isEmpty()) {
+                filters.origin(
+                        handler.name(),
+                        HandlerLineage.note(
+                                filter, handler.code(), config.handlers().application()));
+            }
             unrouted.watch(handler, filter.declarative().types());
         }
     }
@@ -105,6 +111,7 @@ public final class HandlerMonitor {
             }
         });
         shared.forEach(name -> found.add(conflict(name, alive)));
+        filters.taken().stream().filter(name -> !shared.contains(name)).forEach(name -> found.add(taken(name)));
         reported.stream()
                 .filter(old -> !found.contains(old))
                 .forEach(old -> store.distances().resolve(old.kind(), old.subject()));
@@ -135,6 +142,14 @@ public final class HandlerMonitor {
                         + "'. These share one position, so one misses events",
                 "If they are two services, rename the handler in the one that added it last, and deploy that."
                         + " If they are two releases, finish the rollout.");
+    }
+
+    private static Problem taken(String name) {
+        return ProblemKind.NAME_CONFLICT.problem(
+                name,
+                "another application used this name first, for other event types. The handler stops at those events, to keep them",
+                "If they are two services, rename the handler in the one that added it last, and deploy that."
+                        + " If one replaces the other, start it once with the earlier spring.application.name.");
     }
 
     private static Problem detached(String name, Layout layout) {

@@ -10,6 +10,7 @@ import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.ProblemKind;
 import dev.fanout.spi.internal.engine.HandlerDeclarations.Handler;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -74,10 +75,12 @@ final class UnroutedEventMonitor {
                 .isPresent()) {
             String cause = "the handler has missed events that a process appended to stream '" + other.name()
                     + "' but not to '" + own.name()
-                    + "'. That process runs fanout before 0.7, or selects its own streams";
+                    + "', since " + since.truncatedTo(ChronoUnit.SECONDS)
+                    + " (this node's start; earlier events were not checked here). That process runs fanout before 0.7, or selects its own streams";
             String remedy = "Upgrade that process, or declare stream '" + own.name()
                     + "' in it. Publish the events again if the"
-                    + " handler needs them. Then run `fanout resolve events_not_routed " + name + "`.";
+                    + " handler needs them, but note that every other handler then gets them twice."
+                    + " Then run `fanout resolve events_not_routed " + name + "`.";
             store.distances()
                     .report(ProblemKind.EVENTS_NOT_ROUTED.problem(name, cause, remedy), ProblemKind.UNTIL_RESOLVED);
         }

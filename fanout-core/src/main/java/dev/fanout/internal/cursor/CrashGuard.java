@@ -40,7 +40,6 @@ import org.jspecify.annotations.Nullable;
 final class CrashGuard {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(CursorWorker.class);
-    private static final int DEATHS_TO_ISOLATE = 2;
     private static final int CRASHES_TO_PARK = 3;
     private static final Duration POLL = Duration.ofMillis(100);
 
@@ -67,6 +66,7 @@ final class CrashGuard {
     private int calls;
     private long events;
     private long nanos;
+    private boolean culpritParked;
 
     CrashGuard(Lease lease, PartitionDelivery<?> delivery, CursorContext context) {
         Store<?> store = delivery.store.store();
@@ -87,7 +87,7 @@ final class CrashGuard {
             stored.events().forEach(event -> crashes.merge(event, 1, Integer::sum));
             deaths = stored.deaths();
             loaded = true;
-            if (deaths >= DEATHS_TO_ISOLATE) {
+            if (deaths >= CrashNotes.DEATHS_TO_ISOLATE) {
                 LOG.info("resource={} delivers single events for a while, after deaths={}", lease.resource(), deaths);
             }
         }
@@ -117,7 +117,7 @@ final class CrashGuard {
 
     /** A requeued culprit isolates the partition at once. */
     boolean isIsolated() {
-        return deaths >= DEATHS_TO_ISOLATE
+        return deaths >= CrashNotes.DEATHS_TO_ISOLATE
                 || (!crashes.isEmpty()
                         && crashes.keySet().stream()
                                 .map(CrashGuard::entityOf)
@@ -144,7 +144,9 @@ final class CrashGuard {
     private boolean isBeyondSuspects() {
         int slices = MARGIN * delivery.threads;
         return calls >= slices
-                && (nanos >= slices * TimeSlice.LENGTH || events >= (long) MARGIN * delivery.settings.slabRecords());
+                && (culpritParked
+                        || nanos >= slices * TimeSlice.LENGTH
+                        || events >= (long) MARGIN * delivery.settings.slabRecords());
     }
 
     /**
@@ -234,6 +236,11 @@ final class CrashGuard {
         if (crashes.getOrDefault(event, 0) >= CRASHES_TO_PARK) {
             crashes.put(event, CRASHES_TO_PARK - 1);
             unstored.put(event, CRASHES_TO_PARK - 1);
+            synchronized (this) {
+                // The deaths are explained. Only the next few calls stay suspects, in case they hold another culprit.
+                culpritParked = true;
+                calls = 0;
+            }
         }
     }
 

@@ -10,6 +10,9 @@ import java.util.List;
  */
 public interface CrashNotes {
 
+    /** The deaths after which a partition runs one event at a time. */
+    int DEATHS_TO_ISOLATE = 2;
+
     /**
      * The record of a lease.
      *

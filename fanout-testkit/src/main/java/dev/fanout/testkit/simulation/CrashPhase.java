@@ -80,6 +80,11 @@ final class CrashPhase {
             }
             Fanout<MemoryTransaction> api = engine(new Replica(world, database.connect(world)));
             append(api, "e");
+            await(
+                    "the status names the deaths",
+                    () -> api.inspect().problems(api.status()).stream()
+                            .anyMatch(problem -> problem.subject().equals(FATAL)
+                                    && problem.cause().contains("keep dying")));
             await("only the culprit is parked", () -> handled.size() == 2 * EVENTS - 1 && isParked(api));
             expect(deaths <= 5, "five deaths suffice");
 

@@ -9,6 +9,7 @@ import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
 import dev.fanout.spring.boot.internal.handlers.Services.Audit;
 import dev.fanout.spring.boot.internal.handlers.Services.Confirm;
+import dev.fanout.spring.boot.internal.handlers.Services.Invoice;
 import dev.fanout.spring.boot.internal.handlers.Services.InvoiceMail;
 import dev.fanout.spring.boot.internal.handlers.Services.Ledger;
 import dev.fanout.spring.boot.internal.handlers.Services.Order;
@@ -87,6 +88,8 @@ class DeclaredHandlerTest {
         services.stop(fixed);
 
         awaitProblems(next, "events_not_routed");
+        assertThat(next.problems().get(0).cause()).containsPattern("since 2\\d{3}-");
+        assertThat(next.problems().get(0).remedy()).contains("every other handler then gets them twice");
         next.fanout().resolve("events_not_routed", "audit");
         awaitProblems(next);
     }
@@ -120,6 +123,48 @@ class DeclaredHandlerTest {
         eventually()
                 .untilAsserted(() -> assertThat(next.received(Confirm.class)).containsAll(orders()));
         assertThat(next.problems()).isEmpty();
+    }
+
+    @Test
+    void a_second_service_keeps_the_backlog_of_a_first_that_is_down() {
+        services.stop(services.start("shop", List.of(OrderMail.class)));
+        services.start("shop", List.of(OrderMail.class), "fanout.append-only=true")
+                .publish(orders());
+        Service second = services.start("billing", List.of(InvoiceMail.class));
+        second.publish(List.of(new Invoice("1")));
+        eventually()
+                .untilAsserted(() ->
+                        assertThat(second.problems()).extracting(Problem::kind).contains("name_conflict"));
+        eventually()
+                .until(() -> second.fanout().status().children().stream()
+                        .anyMatch(child -> child.lag().age().toSeconds() > 3)); // over a lease
+        services.stop(second);
+
+        Service first = services.start("shop", List.of(OrderMail.class));
+
+        eventually()
+                .untilAsserted(() -> assertThat(first.received(OrderMail.class)).containsAll(orders()));
+        awaitProblems(first, "filter_rollout");
+        assertThat(first.problems().get(0).cause()).contains("a second service");
+        assertThat(first.problems().get(0).remedy())
+                .contains("accepts the missed events")
+                .doesNotContain("rebuild");
+    }
+
+    @Test
+    void a_renamed_application_can_replace_the_event_type_of_a_handler() {
+        services.stop(services.start("shop", List.of(OrderMail.class)));
+        services.stop(services.start("store", List.of(OrderMail.class)));
+        services.start("store", List.of(OrderMail.class), "fanout.append-only=true")
+                .publish(orders());
+        Service next = services.start("store", List.of(InvoiceMail.class));
+
+        next.publish(List.of(new Invoice("1")));
+
+        eventually()
+                .untilAsserted(
+                        () -> assertThat(next.received(InvoiceMail.class)).hasSize(1));
+        awaitProblems(next);
     }
 
     @Test

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.cluster;
+
+import dev.fanout.internal.topology.DeclaredFilter;
+import dev.fanout.internal.topology.Filters;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Tells a handler's releases from those of another service, by the notes of its filter history. Two releases are related if they
+ * share the filter, the classes or the application name, directly or through other releases. Immutable.
+ */
+final class HandlerLineage {
+
+    private static final String PREFIX = "origin ";
+
+    private final Set<String> known = new HashSet<>();
+    private final Set<String> related = new HashSet<>();
+
+    HandlerLineage(DeclaredFilter own, Set<String> notes) {
+        List<List<String>> releases = notes.stream()
+                .filter(note -> note.startsWith(PREFIX))
+                .map(note -> List.of(note.substring(PREFIX.length()).split(" ", 3)))
+                .toList();
+        releases.forEach(known::addAll);
+        related.add(own.fingerprint());
+        for (boolean grew = true; grew; ) {
+            grew = false;
+            for (List<String> release : releases) {
+                grew |= !Collections.disjoint(related, release) && related.addAll(release);
+            }
+        }
+    }
+
+    /** The note is a stored format. */
+    static String note(DeclaredFilter filter, String code, String application) {
+        return PREFIX + filter.fingerprint() + " " + Filters.fingerprint(code) + " " + application;
+    }
+
+    boolean includes(DeclaredFilter filter) {
+        return related.contains(filter.fingerprint());
+    }
+
+    /** Returns false if the origin of either filter is unknown. */
+    boolean excludes(DeclaredFilter filter) {
+        return known.containsAll(related) && known.contains(filter.fingerprint()) && !includes(filter);
+    }
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.Append;
+import dev.fanout.Fanout;
+import dev.fanout.Outcome;
+import dev.fanout.testkit.memory.MemoryDatabase;
+import dev.fanout.testkit.memory.MemoryStore;
+import dev.fanout.testkit.memory.MemoryTransaction;
+import dev.fanout.testkit.memory.SteppingClock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+class CrashIsolationTest {
+
+    private static final int EVENTS = 300;
+
+    private final CoroutineScheduler scheduler = new CoroutineScheduler(new Random(1));
+    private final MemoryDatabase database = MemoryDatabase.create(SteppingClock.over(scheduler::now, Instant.EPOCH));
+    private final List<Integer> batches = new ArrayList<>();
+
+    @Test
+    void batches_resume_soon_after_the_culprit_is_parked() {
+        try (scheduler) {
+            CoroutineProcess world = scheduler.newProcess();
+            Fanout<MemoryTransaction> api = engine(world);
+            try (MemoryTransaction tx = database.begin()) {
+                for (int i = 0; i < EVENTS; i++) {
+                    api.append(tx, Append.to("asset", "e" + i).event(Child.EVEN, i));
+                }
+                tx.commit();
+            }
+            for (int deaths = 0; deaths <= 5; deaths++) {
+                CoroutineProcess process = scheduler.newProcess();
+                engine(process).start();
+                scheduler.await(world, Duration.ofMinutes(1).toNanos(), process::isKilled);
+            }
+            assertThat(batches.stream().mapToInt(size -> size).sum()).isEqualTo(EVENTS - 1);
+            assertThat(batches.size()).isLessThan(40);
+        }
+    }
+
+    private Fanout<MemoryTransaction> engine(CoroutineProcess process) {
+        MemoryStore store = database.connect(process);
+        SlowHandler handler = SlowHandler.of(
+                (generation, events, tx) -> {
+                    process.sleep(Duration.ofMillis(30).toNanos());
+                    if (events.stream().anyMatch(event -> event.entity().id().equals("e0"))) {
+                        process.kill();
+                        store.cut();
+                        store.close();
+                    } else if (!process.isKilled()) {
+                        batches.add(events.size());
+                    }
+                    return Collections.nCopies(events.size(), Outcome.applied());
+                },
+                0,
+                true);
+        return Fanout.builder(store).codec(new IntegerCodec()).stream(
+                        Child.ASSETS, stream -> stream.entities("asset").partitions(1))
+                .child("pdf", child -> child.of(Child.ASSETS).projection(handler))
+                .build();
+    }
+}
