@@ -20,7 +20,12 @@ public interface ProjectionAdapter {
      */
     boolean canReset();
 
-    /** Returns whether the application's object exists, so that {@link #canReset} does not create it. */
+    /**
+     * Returns whether the application's object exists, so that {@link #canReset} does not create it.
+     *
+     * @return true by default
+     * @since 0.7.0
+     */
     default boolean isCreated() {
         return true;
     }

@@ -49,6 +49,9 @@ final class CrashGuard {
     /** The part of a call that may be the cost of its own transaction, which the dead owner did not have. */
     private static final long CALL_OVERHEAD = Duration.ofMillis(20).toNanos();
 
+    /** Ends the isolation of a slow batch handler after a minute per thread. A culprit beyond that costs further deaths. */
+    private static final int BATCH_SPEEDUP = 15;
+
     private final Lease lease;
     private final PartitionDelivery<?> delivery;
     private final @Nullable CrashNotes notes;
@@ -219,7 +222,7 @@ final class CrashGuard {
                 running--;
                 calls++;
                 events += acknowledged;
-                nanos += timed ? Math.max(0, now() - begun - CALL_OVERHEAD) : 0;
+                nanos += Math.max(0, now() - begun - CALL_OVERHEAD) / (timed ? 1 : BATCH_SPEEDUP);
             }
         }
     }

@@ -25,9 +25,26 @@ class CrashIsolationTest {
     private final CoroutineScheduler scheduler = new CoroutineScheduler(new Random(1));
     private final MemoryDatabase database = MemoryDatabase.create(SteppingClock.over(scheduler::now, Instant.EPOCH));
     private final List<Integer> batches = new ArrayList<>();
+    private Duration callTime = Duration.ofMillis(30);
+    private int fatalCalls = Integer.MAX_VALUE;
 
     @Test
     void batches_resume_soon_after_the_culprit_is_parked() {
+        deliver();
+        assertThat(batches.stream().mapToInt(size -> size).sum()).isEqualTo(EVENTS - 1);
+        assertThat(batches.size()).isLessThan(40);
+    }
+
+    @Test
+    void slow_batches_resume_after_two_deaths_without_a_culprit() {
+        callTime = Duration.ofMillis(500);
+        fatalCalls = 2;
+        deliver();
+        assertThat(batches.stream().mapToInt(size -> size).sum()).isEqualTo(EVENTS);
+        assertThat(batches.size()).isLessThan(EVENTS / 2);
+    }
+
+    private void deliver() {
         try (scheduler) {
             CoroutineProcess world = scheduler.newProcess();
             Fanout<MemoryTransaction> api = engine(world);
@@ -41,9 +58,11 @@ class CrashIsolationTest {
                 CoroutineProcess process = scheduler.newProcess();
                 engine(process).start();
                 scheduler.await(world, Duration.ofMinutes(1).toNanos(), process::isKilled);
+                if (!process.isKilled()) {
+                    break;
+                }
             }
-            assertThat(batches.stream().mapToInt(size -> size).sum()).isEqualTo(EVENTS - 1);
-            assertThat(batches.size()).isLessThan(40);
+            scheduler.await(world, Duration.ofMinutes(3).toNanos(), () -> false);
         }
     }
 
@@ -51,8 +70,8 @@ class CrashIsolationTest {
         MemoryStore store = database.connect(process);
         SlowHandler handler = SlowHandler.of(
                 (generation, events, tx) -> {
-                    process.sleep(Duration.ofMillis(30).toNanos());
-                    if (events.stream().anyMatch(event -> event.entity().id().equals("e0"))) {
+                    process.sleep(callTime.toNanos());
+                    if (events.stream().anyMatch(event -> event.entity().id().equals("e0")) && fatalCalls-- > 0) {
                         process.kill();
                         store.cut();
                         store.close();
