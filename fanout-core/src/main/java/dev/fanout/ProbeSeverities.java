@@ -15,6 +15,9 @@ final class ProbeSeverities {
             "items_unhandled",
             "ignored_tenant",
             "filter_rollout",
+            "name_conflict",
+            "handler_detached",
+            "events_not_routed",
             "timer_refused",
             "document_child",
             "foreign_version");

@@ -188,7 +188,7 @@ public final class RebuildCoordinator implements Worker {
 
     /**
      * Waits instead of cancelling, because in a rolling deploy the next coordinator may accept the generation. Stores the
-     * reason only once the backfill stands still, because only an attempt to switch clears it.
+     * reason only once the backfill has stopped, because only an attempt to switch clears it.
      */
     private boolean isSwitchRefused(Rebuild now) throws Exception {
         if (generationAccepted || now.form() != Rebuild.Form.BESIDE || now.state() != Rebuild.State.FILLING) {

@@ -342,10 +342,10 @@ public enum ProblemKind {
     NAME_CONFLICT(Rule.ERROR_BUT_HEALTHY, """
             Running processes declare [different handlers with one name](changing-streams.md#use-a-name-in-one-service).
             Remedy: Rename the handler that was added last, or finish the rollout."""),
-    HANDLER_DETACHED(Rule.ERROR_BUT_HEALTHY, """
+    HANDLER_DETACHED(Rule.ADVICE_AS_ERROR, """
             A running process declares a `@FanoutHandler` that was detached or renamed.
             Remedy: Call `children().attach(name)` in that process, or rename or remove the handler."""),
-    EVENTS_NOT_ROUTED(Rule.ERROR_BUT_HEALTHY, """
+    EVENTS_NOT_ROUTED(Rule.ADVICE_AS_ERROR, """
             A `@FanoutHandler` has missed events that went [only to other
             streams](changing-streams.md#add-or-remove-an-entity-type).
             Remedy: Upgrade the publisher, or declare the handler's stream in it. If you intend this, set the handler's
