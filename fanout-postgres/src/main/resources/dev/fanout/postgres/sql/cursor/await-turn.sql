@@ -8,8 +8,8 @@ do $$
 declare
     v_timeout text = pg_catalog.current_setting('lock_timeout');
 begin
-    perform pg_catalog.set_config('lock_timeout', pg_catalog.current_setting('fanout.turn_wait'), true);
-    perform pg_catalog.pg_advisory_xact_lock(1718908021, pg_catalog.current_setting('fanout.turn')::integer);
+    perform pg_catalog.set_config('lock_timeout', pg_catalog.current_setting('fanout.turn_wait', true), true);
+    perform pg_catalog.pg_advisory_xact_lock(1718908021, pg_catalog.current_setting('fanout.turn', true)::integer);
     perform pg_catalog.set_config('lock_timeout', v_timeout, true);
 exception when lock_not_available or query_canceled then
     null;

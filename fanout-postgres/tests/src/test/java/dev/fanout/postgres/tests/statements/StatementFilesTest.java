@@ -295,7 +295,10 @@ class StatementFilesTest {
 
     private static List<String> parts(Statements statements, String name) {
         String sql = statements.get(name).substring(tag(name).length()).replace(CHANNEL, "some_channel");
-        return Stream.of(sql.split(";\\s*\n")).map(String::strip).toList();
+        // A semicolon inside a DO block ends no statement.
+        return Stream.of(sql.split(";\\s*\n(?![^$]*end\n\\$\\$)"))
+                .map(String::strip)
+                .toList();
     }
 
     private static String tag(String name) {
