@@ -32,6 +32,8 @@ public record FailureState(int attempts, int counted, Set<Fact> facts) {
         RETRIES_BEHIND,
         /** A repartition waits for the entity, and so do the events whose success could rule out an outage. */
         HOLDS_BARRIER,
+        /** A declared schedule will retry the entity once it is parked. */
+        HAS_SCHEDULE,
         REQUEUED,
         /** A declared schedule has requeued the event. */
         SCHEDULED

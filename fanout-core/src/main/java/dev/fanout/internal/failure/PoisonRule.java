@@ -66,8 +66,10 @@ public enum PoisonRule {
         // Parking an entity that will be retried anyway needs less evidence, and lets the cursor advance.
         boolean parksEarly = state.has(Fact.AUTOMATIC)
                 && (state.has(Fact.RETRIES_BEHIND)
-                        || (state.has(Fact.HOLDS_BARRIER) && state.attempts() > 1)
                         || (state.has(Fact.SUCCESS_SINCE_FIRST) && state.attempts() >= limit));
+        parksEarly |= state.has(Fact.HOLDS_BARRIER)
+                && state.attempts() > 1
+                && (state.has(Fact.AUTOMATIC) || state.has(Fact.HAS_SCHEDULE));
         // The first failure uses up an attempt too, although no success can have followed it yet.
         return counted + 1 >= limit || parksEarly || hasWeakEvidence(state, limit);
     }

@@ -151,6 +151,7 @@ public final class RetryTracker {
                 .with(Fact.ALONE_IN_BATCH, childHealth.isSingleFailure() && state.batchSucceeded.getAsBoolean())
                 .with(Fact.RETRIES_BEHIND, mayBeBehind && isBacklogged(now))
                 .with(Fact.HOLDS_BARRIER, holdsBarrier)
+                .with(Fact.HAS_SCHEDULE, !policy.schedule().isEmpty())
                 .with(Fact.QUIET_TOO_LONG, noOtherTraffic && isOld);
         return rule.judge(known, settings.attempts()) == FailureVerdict.POISON;
     }
