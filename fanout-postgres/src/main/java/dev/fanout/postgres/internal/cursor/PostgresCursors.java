@@ -373,7 +373,7 @@ public final class PostgresCursors implements Cursors<Connection> {
                 new GateCommitCall(storeContext, advance).run(connection, "cursor/end-delivery");
             } else {
                 new FullCheckpointCall(storeContext, advance)
-                        .run(connection, "cursor/end-delivery", List.of(storeContext.idleTimeout()), 3);
+                        .run(connection, "cursor/end-delivery", List.of(storeContext.idleTimeout()), 4);
             }
         } catch (SQLException e) {
             throw translateFailure(e, wasClosed, keepAlive);

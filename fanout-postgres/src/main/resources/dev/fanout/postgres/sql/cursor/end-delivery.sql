@@ -1,6 +1,6 @@
 -- Precedes the checkpoint of a transactional delivery, in the same round trip. Applies the planner settings of
 -- begin-engine.sql, and checks the marker of begin-delivery.sql.
--- Runs deferred triggers first, under the projection's settings and while DeadlockGuard watches their locks. Then undoes a SET ROLE.
+-- Runs deferred triggers now, under the projection's settings and while DeadlockGuard watches their locks. Then undoes a SET ROLE.
 -- Fails with FO005 if the marker is gone: the projection ran COMMIT or ROLLBACK as SQL, so its effects and the cursor
 -- would not commit together. Every savepoint that a projection can set is newer than the marker.
 -- Sets the idle timeout again, because the lease row is locked from here on and the projection may have changed it.
@@ -10,6 +10,14 @@
 -- commits synchronously. The level is the session's, or 'on'.
 -- Parameters: 1 idle timeout, with its unit (StoreContext.idleTimeout)
 -- Reads: pg_class by name · Locks: nothing
+select case when pg_catalog.current_setting('synchronous_commit') = 'off'
+             and (not pg_catalog.current_setting('track_counts')::boolean
+                  or pg_catalog.current_setting('fanout.events_inserted', true)
+                     <> (select coalesce(sum(pg_catalog.pg_stat_get_xact_tuples_inserted(c.oid)), 0)::text
+                           from pg_catalog.pg_class c where c.relname = 'event' and c.relkind = 'r'))
+            then pg_catalog.set_config('synchronous_commit',
+                     coalesce(nullif(pg_catalog.current_setting('fanout.synchronous_commit', true), 'off'), 'on'), true)
+       end;
 set constraints all immediate;
 select pg_catalog.set_config('role', r.name, false)
   from pg_catalog.current_setting('fanout.role', true) r (name)
@@ -17,14 +25,6 @@ select pg_catalog.set_config('role', r.name, false)
 select ${schema}.demand(pg_catalog.current_setting('fanout.delivery', true) = 'begun',
                         'FO005', 'not the transaction that the delivery began'),
        pg_catalog.set_config('idle_in_transaction_session_timeout', ?, true),
-       case when pg_catalog.current_setting('synchronous_commit') = 'off'
-             and (not pg_catalog.current_setting('track_counts')::boolean
-                  or pg_catalog.current_setting('fanout.events_inserted', true)
-                     <> (select coalesce(sum(pg_catalog.pg_stat_get_xact_tuples_inserted(c.oid)), 0)::text
-                           from pg_catalog.pg_class c where c.relname = 'event' and c.relkind = 'r'))
-            then pg_catalog.set_config('synchronous_commit',
-                     coalesce(nullif(pg_catalog.current_setting('fanout.synchronous_commit', true), 'off'), 'on'), true)
-       end,
        pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
        pg_catalog.set_config('enable_seqscan', 'off', true),
        pg_catalog.set_config('enable_bitmapscan', 'off', true),
