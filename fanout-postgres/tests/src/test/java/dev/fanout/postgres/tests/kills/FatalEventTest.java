@@ -63,8 +63,10 @@ class FatalEventTest {
                 Awaitility.await()
                         .atMost(Duration.ofMinutes(1))
                         .until(() -> !replica.isAlive()
-                                || database.number("select deaths from fanout.lease where resource = 'child/applied/0'")
-                                        == 0);
+                                || (database.number("select count(*) from applied") >= 100
+                                        && database.number(
+                                                        "select deaths from fanout.lease where resource = 'child/applied/0'")
+                                                == 0));
                 assertThat(replica.isAlive()).isTrue();
                 assertThat(database.number("select count(*) from applied")).isEqualTo(100);
                 assertThat(database.number("select count(distinct asset) from applied"))
