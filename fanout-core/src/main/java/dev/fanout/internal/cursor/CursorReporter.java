@@ -18,7 +18,7 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.ScheduledRetries;
-import dev.fanout.spi.internal.SerialProjection;
+import dev.fanout.spi.internal.engine.SerialProjection;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -31,7 +31,7 @@ import dev.fanout.spi.Lease;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.GateCommits;
-import dev.fanout.spi.internal.SerialProjection;
+import dev.fanout.spi.internal.engine.SerialProjection;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;

@@ -184,6 +184,12 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
                 }
                 return passed;
             }
+
+            @Override
+            public boolean handOverParked(
+                    Lease lease, Layout.Attachment attachment, int set, int partition, Set<Long> busy) {
+                return store.repartitioning().handOverParked(lease, attachment, set, partition, busy);
+            }
         };
     }
 

@@ -13,7 +13,7 @@ import dev.fanout.Rate;
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
 import dev.fanout.TransactionalProjection;
-import dev.fanout.spi.internal.SerialProjection;
+import dev.fanout.spi.internal.engine.SerialProjection;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.List;

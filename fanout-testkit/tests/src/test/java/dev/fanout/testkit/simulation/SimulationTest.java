@@ -48,7 +48,7 @@ class SimulationTest {
     private static final long LONG_SEEDS = 400 - SEEDS;
 
     /** After so many it says how far it is. */
-    private static final long STRETCH = 5_000;
+    private static final long STRETCH = 500;
 
     /** A long run goes on behind a seed that fails, since the next may show another fault; but not behind so many. */
     private static final int ENOUGH_FAILURES = 10;

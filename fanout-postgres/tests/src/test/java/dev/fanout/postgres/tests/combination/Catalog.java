@@ -12,7 +12,7 @@ import dev.fanout.TransactionalProjection;
 import dev.fanout.documents.DocumentStream;
 import dev.fanout.documents.Documents;
 import dev.fanout.postgres.tests.kit.Engines;
-import dev.fanout.spi.internal.SerialProjection;
+import dev.fanout.spi.internal.engine.SerialProjection;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.sql.PreparedStatement;

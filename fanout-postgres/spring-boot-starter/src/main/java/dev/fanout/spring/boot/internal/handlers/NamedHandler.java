@@ -7,7 +7,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.StartRefusedException;
 import dev.fanout.TransactionalProjection;
-import dev.fanout.spi.internal.SerialProjection;
+import dev.fanout.spi.internal.engine.SerialProjection;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.internal.transaction.JoiningAttributeSource;
 import java.sql.Connection;
