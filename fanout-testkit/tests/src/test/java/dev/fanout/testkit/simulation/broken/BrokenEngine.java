@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation.broken;
 
+import dev.fanout.testkit.simulation.Fault;
 import dev.fanout.testkit.simulation.Invariant;
 import dev.fanout.testkit.simulation.OneFlowPhase;
 import dev.fanout.testkit.simulation.OneSlowHandlerPhase;
@@ -376,6 +377,11 @@ enum BrokenEngine {
     boolean isUnusedBy(long seed) {
         if (flowProperty != null) {
             return !OneFlowPhase.exercises(seed, flowProperty, className.contains(".consumer."));
+        }
+        if (this == GATES_NOT_CONFIRMED) {
+            Options options = Options.drawn(seed);
+            return !options.faults().contains(Fault.CRASHES)
+                    || !options.children().contains("singletable");
         }
         return feature != null && !Options.drawn(seed).uses().contains(feature);
     }
