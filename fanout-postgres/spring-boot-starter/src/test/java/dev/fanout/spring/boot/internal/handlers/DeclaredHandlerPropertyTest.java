@@ -75,17 +75,30 @@ class DeclaredHandlerPropertyTest {
         deploy(List.of(OrderMail.class));
         for (int step = 0; step < STEPS; step++) {
             step(random);
-            List<Object> events = publish();
-            eventually()
-                    .untilAsserted(() -> assertThat(explained()).as("%s", trace).containsAll(lacking(events)));
+            publishAndCheck();
             if (step == STEPS - 1 || random.nextBoolean()) {
-                followRemedies();
-                List<Object> later = publish();
-                eventually()
-                        .untilAsserted(
-                                () -> assertThat(lacking(later)).as("%s", trace).isEmpty());
+                repair();
             }
         }
+    }
+
+    /** Returns the handlers that lack a new event, once the status explains all of them. */
+    private List<String> publishAndCheck() {
+        List<Object> events = publish();
+        return eventually()
+                .alias(trace.toString())
+                .until(() -> lacking(events), names -> explained().containsAll(names));
+    }
+
+    /** One process's remedy can give another process a problem, which that one reports only at its next survey. */
+    private void repair() {
+        List<String> lacking;
+        int remedies = 0;
+        do {
+            followRemedies();
+            lacking = publishAndCheck();
+        } while (!lacking.isEmpty() && ++remedies <= services.running.size());
+        assertThat(lacking).as("%s", trace).isEmpty();
     }
 
     private void step(Random random) {
