@@ -34,11 +34,15 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
     private static final long MAX_WAIT_MILLIS = 400;
     private static final Duration CANCEL_INTERVAL = Duration.ofMillis(20);
 
+    /** After this time, the handler may be waiting for the very connection that is reserved. */
+    private static final Duration MAX_RESERVATION = Duration.ofSeconds(5);
+
     /** A deadlock, and the application's own lock timeout. */
     private static final Set<String> LOCK_ERRORS = Set.of("40P01", "55P03");
 
     private final StoreContext storeContext;
     private final Platform platform;
+    private final ReservedConnection reserved;
     private final Connection connection;
     private final BackendCancel cancel;
     private int pid;
@@ -50,7 +54,13 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
     private boolean closed;
     private volatile boolean conflict;
 
-    DeadlockGuard(StoreContext storeContext, Platform platform, Connection connection, BackendCancel cancel) {
+    DeadlockGuard(
+            StoreContext storeContext,
+            Platform platform,
+            ReservedConnection reserved,
+            Connection connection,
+            BackendCancel cancel) {
+        this.reserved = reserved;
         this.storeContext = storeContext;
         this.platform = platform;
         this.connection = connection;
@@ -70,11 +80,11 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
     @Override
     public boolean mayAddEvent() {
         long left = sharedUntil - platform.nanoTime();
-        if (left > 0 && !shared) {
+        if (left > 0 && !shared && reserved.acquire(this)) {
             shared = true;
             schedule(left);
         }
-        return left > 0 && !conflict;
+        return left > 0 && shared && !conflict;
     }
 
     private synchronized void schedule(long afterNanos) {
@@ -85,19 +95,18 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
     }
 
     private void check() {
-        CompletableFuture<Boolean> answer = CompletableFuture.supplyAsync(this::findConflict, platform::execute);
-        // Without a direct connection, the query may wait for a pool that the conflict itself has exhausted.
-        boolean unwatchable = !storeContext.direct().available()
-                && !platform.await(answer, Duration.ofMillis(maxWaitMillis).toNanos());
-        if (unwatchable || answer.join()) {
+        if (findConflict()) {
             rollBack();
+        }
+        if (platform.nanoTime() - sharedUntil > MAX_RESERVATION.toNanos()) {
+            reserved.release(this);
         }
         schedule(0);
     }
 
     private boolean findConflict() {
         try {
-            return storeContext.outsidePool("reading lock waits", observer -> {
+            return reserved.run("reading lock waits", observer -> {
                 try (NamedStatement query = storeContext.prepare(observer, "cursor/find-conflict")) {
                     query.set("pid", pid).set("millis", maxWaitMillis);
                     return query.results().any();
@@ -142,7 +151,7 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
     private void cancelStatement() {
         try {
             if (!cancel.cancel()) {
-                storeContext.outsidePool("cancelling a statement", observer -> {
+                reserved.run("cancelling a statement", observer -> {
                     try (NamedStatement call = storeContext.prepare(observer, "cursor/cancel-delivery")) {
                         call.add(pid);
                         return call.execute();
@@ -197,6 +206,12 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
                 timer.cancel();
             }
         }
-        running.join();
+        try {
+            running.join();
+        } finally {
+            if (shared) {
+                reserved.release(this);
+            }
+        }
     }
 }

@@ -75,6 +75,7 @@ public final class PostgresCursors implements Cursors<Connection> {
     private final Statements statements;
     private final GroupCommitCheckpointWriter checkpointWriter;
     private final DeliveryConnectionLimiter connectionLimiter;
+    private final ReservedConnection reserved;
     private final @Nullable DeliveryInterceptor interceptor;
 
     /**
@@ -94,6 +95,7 @@ public final class PostgresCursors implements Cursors<Connection> {
         this.statements = storeContext.statements();
         this.checkpointWriter = new GroupCommitCheckpointWriter(storeContext);
         this.connectionLimiter = new DeliveryConnectionLimiter(deliveries);
+        this.reserved = new ReservedConnection(storeContext, platform);
     }
 
     @Override
@@ -265,7 +267,7 @@ public final class PostgresCursors implements Cursors<Connection> {
             AtomicReference<@Nullable DeadlockGuard> used)
             throws Exception {
         limit.useForEngine();
-        DeadlockGuard guard = new DeadlockGuard(storeContext, platform, connection, cancel);
+        DeadlockGuard guard = new DeadlockGuard(storeContext, platform, reserved, connection, cancel);
         used.set(guard);
         boolean serial = delivery instanceof SerialDelivery;
         try (NamedStatement begin = serial
@@ -410,7 +412,7 @@ public final class PostgresCursors implements Cursors<Connection> {
                 }
             };
             new InterceptorManagedTransaction(
-                            connection, new DeadlockGuard(storeContext, platform, connection, cancel), steps)
+                            connection, new DeadlockGuard(storeContext, platform, reserved, connection, cancel), steps)
                     .run(interceptor, lost -> SqlFailures.of(what, lost));
             return true;
         });

@@ -13,15 +13,20 @@ import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,6 +45,9 @@ class SharedTransactionTest {
     private final List<Integer> mails = new CopyOnWriteArrayList<>();
     private final AtomicInteger conflicts = new AtomicInteger();
     private HikariDataSource pool;
+    private UnaryOperator<DataSource> wrapper = source -> source;
+    private int poolSize = 4;
+    private volatile CompletableFuture<Boolean> poolHasRoom = CompletableFuture.completedFuture(true);
 
     private interface Work {
         void run(int order, Connection tx) throws SQLException;
@@ -111,6 +119,61 @@ class SharedTransactionTest {
         assertThat(sessionLocks).hasValue(0);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void an_exhausted_pool_of_another_vendor_neither_fakes_nor_hides_a_conflict(boolean conflict) throws Exception {
+        wrapper = this::hideVendor;
+        AtomicBoolean exhausted = new AtomicBoolean();
+        deliver(child -> child, (order, tx) -> {
+            execute(tx, "update counter set successes = successes + 1");
+            if (exhausted.get()) {
+                return;
+            }
+            try (Statement query = tx.createStatement();
+                    ResultSet second = query.executeQuery("select from handled where tx = txid_current() offset 1")) {
+                if (!second.next()) {
+                    // Leaves events for a later attempt, if the machine was too busy to share this transaction.
+                    execute(tx, "select pg_sleep(0.04)");
+                    return;
+                }
+            }
+            exhausted.set(true);
+            poolHasRoom = new CompletableFuture<>();
+            try (Connection second = pool.getConnection()) {
+                execute(second, conflict ? "update counter set attempts = 1" : "select pg_sleep(1)");
+            } finally {
+                poolHasRoom.complete(true);
+            }
+        });
+
+        assertThat(exhausted).isTrue();
+        assertThat(conflicts).hasValue(conflict ? 1 : 0);
+    }
+
+    @Test
+    void a_small_pool_of_another_vendor_keeps_the_second_connection_for_the_handler() throws Exception {
+        wrapper = this::hideVendor;
+        poolSize = 2;
+        deliver(child -> child, this::countAttempt);
+
+        assertThat(mails).hasSize(ORDERS);
+    }
+
+    /** Returns a data source that cannot be unwrapped, and lends nothing until {@link #poolHasRoom} completes. */
+    private DataSource hideVendor(DataSource target) {
+        return (DataSource) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {DataSource.class},
+                (proxy, method, arguments) -> switch (method.getName()) {
+                    case "isWrapperFor" -> false;
+                    case "getConnection" -> {
+                        poolHasRoom.join();
+                        yield target.getConnection();
+                    }
+                    default -> method.invoke(target, arguments);
+                });
+    }
+
     private void countAttempt(int unusedOrder, Connection tx) throws SQLException {
         try (Connection second = pool.getConnection()) {
             execute(second, "update counter set attempts = attempts + 1");
@@ -123,8 +186,8 @@ class SharedTransactionTest {
     }
 
     private void deliver(UnaryOperator<ChildSpec<Connection>> options, Work work) throws Exception {
-        try (HikariDataSource opened = database.pool(4);
-                Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(opened))
+        try (HikariDataSource opened = database.pool(poolSize);
+                Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(wrapper.apply(opened)))
                         .listener(new FanoutListener() {
                             @Override
                             public void conflicted(String child, int partition) {
