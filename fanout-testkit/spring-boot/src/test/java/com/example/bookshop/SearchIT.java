@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-// snippet: spring-documents-test
 class SearchIT extends BookshopIT {
 
     @Test
@@ -23,4 +22,3 @@ class SearchIT extends BookshopIT {
         assertThat(index.titles()).containsExactly("Emma");
     }
 }
-// end
