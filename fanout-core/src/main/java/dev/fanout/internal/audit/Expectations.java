@@ -13,6 +13,7 @@ import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.spi.internal.AuditRecords.EntityState;
 import dev.fanout.spi.internal.ContentDiff;
+import dev.fanout.spi.internal.HistoryPolicies;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -105,7 +106,8 @@ final class Expectations {
             return new Expected(true, null, newest, newest.version(), false, state);
         }
         if (source == null) {
-            return ofEvents(state, applied);
+            boolean mayBePruned = state == null && entity.id().startsWith(HistoryPolicies.GENERATED_ID_PREFIX);
+            return mayBePruned ? Expected.unknown(null) : ofEvents(state, applied);
         }
         String value = row == null ? null : row.value();
         // A tombstone that a history window has removed may have been an erasure.

@@ -21,6 +21,9 @@ import java.util.Set;
  */
 public interface HistoryPolicies {
 
+    /** Begins the entity id of an event that has no id of its own. {@link #prune} may delete the entity with that event. */
+    String GENERATED_ID_PREFIX = "fanout-unordered-";
+
     /** Returns a store's policies, or empty if it does not support them. */
     static Optional<HistoryPolicies> of(Store<?> store) {
         return store.extension(HistoryPolicies.class);

@@ -48,7 +48,7 @@ grant select, insert, update, delete on ${schema}.parked_entity, ${schema}.parke
 grant select, insert, update, delete on ${schema}.rebuild, ${schema}.rebuild_place, ${schema}.pruned, ${schema}.compacted to ${roles}_runner;
 grant insert, update, delete on ${schema}.rebuild_request to ${roles}_runner;
 grant select, insert, delete on ${schema}.predecessor to ${roles}_runner;
-grant delete on ${schema}.event to ${roles}_runner; -- to prune the history
+grant delete on ${schema}.event, ${schema}.entity to ${roles}_runner; -- to prune the history
 grant update on ${schema}.event to ${roles}_runner; -- to erase
 grant select, insert, update on ${schema}.erasure, ${schema}.erasure_counter to ${roles}_runner;
 grant select, insert on ${schema}.erased_type, ${schema}.child_filter to ${roles}_runner;

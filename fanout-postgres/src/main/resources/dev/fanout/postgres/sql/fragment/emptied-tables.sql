@@ -1,4 +1,4 @@
--- The tables that have lost rows which other tables need. Entities are never deleted, so a gate beyond the last one proves a loss.
+-- The tables that have lost rows which other tables need. The last entity is never deleted, so a gate beyond it proves a loss.
 -- So does a cursor without any attachment (see delete-stream.sql), and a stream's first record without its event. Pruning can take
 -- the event of a partition's last record, which then has expired or remains the last.
 select t.name, m.gated

@@ -306,6 +306,18 @@ class AuditScenariosTest extends VirtualScene {
     }
 
     @Test
+    void a_repair_keeps_the_entry_of_an_expired_event_without_an_id() {
+        Fanout<MemoryTransaction> fanout = started(builder()
+                .child(NAME, c -> c.of("assets").projection(store).latestOnly().audit(BRISK.repairUpTo(5))));
+        save(fanout, 1, "a");
+        store.values.putAll(Map.of("fanout-unordered-1", "1", "excess", "1"));
+
+        pass(fanout);
+
+        assertThat(store.values).containsOnlyKeys("a", "fanout-unordered-1");
+    }
+
+    @Test
     void a_repair_keeps_the_entries_of_another_child_with_the_same_store_and_entity_type() {
         Fanout<MemoryTransaction> fanout = started(builder()
                 .child(

@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Append;
+import dev.fanout.ConsumerSpec;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
+import dev.fanout.HistoryPolicy;
+import dev.fanout.InstanceSpec;
+import dev.fanout.Outcome;
 import dev.fanout.StreamSpec;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
@@ -87,6 +91,26 @@ class HistoryPolicyTest extends HistoryPolicyScenarios<Connection> {
         eventually(() -> assertThat(database.number(
                         "select (select count(*) from fanout.event) + (select count(*) from fanout.log_chunk)"))
                 .isEqualTo(2));
+    }
+
+    @Test
+    void an_entity_with_a_generated_id_goes_with_its_queue_receipt_unless_it_has_a_tenant() throws Exception {
+        EntityRef generated = EntityRef.of("order", "fanout-unordered-1");
+        EntityRef ofTenant = new EntityRef("acme", "order", "fanout-unordered-2");
+        Fanout<Connection> node =
+                start(shop(HistoryPolicy.all()).child("jobs", c -> c.of("shop").queue()));
+        node.queue("jobs").register(InstanceSpec.of(A.tenant(), "mail"));
+        node.queue("jobs").consume(ConsumerSpec.of(item -> Outcome.applied()));
+        append(node, saved(generated), saved(ofTenant), saved(LAST));
+        expire("shop");
+        eventually(() -> assertThat(database.column("select entity_no from fanout.queue_receipt"))
+                .isNotEmpty());
+
+        node.rebuilds().setHistoryPolicy("shop", WINDOW);
+
+        awaitVersions(node, generated);
+        awaitVersions(node, ofTenant);
+        assertThat(database.column("select id from fanout.entity")).containsExactlyInAnyOrder(ofTenant.id(), LAST.id());
     }
 
     @Test
