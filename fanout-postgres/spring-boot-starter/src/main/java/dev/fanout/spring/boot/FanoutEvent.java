@@ -19,7 +19,7 @@ import java.lang.annotation.Target;
  *
  * <p>The {@link EventAppender} appends the event in the publisher's thread and transaction: at once, or just before the
  * commit with {@code fanout.publish=at-commit}. Publishing without a
- * transaction fails. A failed append marks the transaction rollback-only. The class must not extend {@code ApplicationEvent}.
+ * transaction fails, unless you set {@link #fallbackTransaction}. A failed append marks the transaction rollback-only. The class must not extend {@code ApplicationEvent}.
  */
 @Documented
 @Inherited
@@ -36,18 +36,20 @@ public @interface FanoutEvent {
 
     /**
      * The entity type, such as {@code order}. It selects the streams. The starter declares one for an application that has a {@link FanoutHandler} or only publishes.
+     * The default is the event type if there is an {@link #id}, and otherwise {@code unordered}.
      *
      * @return the entity type
      */
-    String entity();
+    String entity() default "";
 
     /**
      * A SpEL expression on the event that yields the entity's id, such as {@code orderId} or {@code order.id}. The result
      * must be a string, number, UUID or enum, or a value object whose only field is one, such as {@code OrderId(UUID)}.
+     * If empty, each event is an entity of its own, so the events have no order and never wait for each other.
      *
      * @return the expression
      */
-    String id();
+    String id() default "";
 
     /**
      * A SpEL expression on the event that yields the tenant. If empty, the entity belongs to the default tenant.
@@ -62,4 +64,14 @@ public @interface FanoutEvent {
      * @return true for a tombstone
      */
     boolean deleted() default false;
+
+    /**
+     * Whether fanout appends the event in a transaction of its own if the publisher has no writable one on fanout's data
+     * source. If any other transaction is active, the append follows its commit. A crash or a failed append can then leave
+     * the publisher's change without its event.
+     *
+     * @return true to allow publishing without a transaction
+     * @since 0.7.0
+     */
+    boolean fallbackTransaction() default false;
 }

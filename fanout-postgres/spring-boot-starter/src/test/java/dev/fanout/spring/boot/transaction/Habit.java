@@ -47,6 +47,10 @@ enum Habit {
                 new Workload.AfterCommit(() -> app.within(Propagation.REQUIRES_NEW, () -> app.add("listener", 100))));
     }),
     AFTER_ROLLBACK((app, n) -> app.events.publishEvent(new Workload.AfterRollback(() -> app.rollbacks.add(n)))),
+    EVENT_WITHOUT_ID((app, n) -> app.events.publishEvent(new FollowUps.Requested("joined " + n))),
+    EVENT_WITHOUT_TRANSACTION((app, n) -> app.within(
+            Propagation.NOT_SUPPORTED, () -> app.events.publishEvent(new FollowUps.Requested("alone " + n)))),
+    APPLICATION_EVENT((app, n) -> app.events.publishEvent(new FollowUps.Legacy("translated " + n))),
     SET_LOCAL((app, n) -> {
         app.observe("select coalesce(current_setting('app.actor', true), '')");
         app.jdbc.execute("set local app.actor = 'actor " + n + "'");

@@ -63,6 +63,20 @@ class SpringComparisonTest {
         compareShared(EnumSet.of(Habit.AFTER_COMMIT), 4, 40);
     }
 
+    @Test
+    void published_events_arrive_without_an_id_a_transaction_or_an_annotation() {
+        Result plain = compareShared(
+                EnumSet.of(
+                        Habit.EVENT_WITHOUT_ID,
+                        Habit.EVENT_WITHOUT_TRANSACTION,
+                        Habit.APPLICATION_EVENT,
+                        Habit.FAILING_NEIGHBOUR),
+                1,
+                8);
+
+        assertThat(plain.calls()).hasSize(22).contains("alone 7").doesNotContain("joined 7", "translated 7");
+    }
+
     @TestFactory
     Stream<DynamicTest> handlers_behave_like_plain_listeners() {
         int first = Integer.getInteger("fanout.comparison.seed", 1);
@@ -118,6 +132,10 @@ class SpringComparisonTest {
 
     private static Result run(Class<?> listener, Set<Habit> habits, int threads, int events) {
         BiConsumer<Workload, Integer> code = (app, n) -> habits.forEach(habit -> habit.action.accept(app, n));
-        return runner.run(runner.application(listener, threads, habits.contains(Habit.JPA), code), events);
+        return runner.run(
+                runner.application(listener, threads, habits.contains(Habit.JPA), code)
+                        .withUserConfiguration(
+                                listener == PlainSpring.class ? FollowUps.Listeners.class : FollowUps.Handlers.class),
+                events);
     }
 }

@@ -141,6 +141,7 @@ final class WorkloadRunner implements AutoCloseable {
                 app.within(Propagation.REQUIRED, () -> backlog.forEach(context::publishEvent));
             } else {
                 deliver(context, backlog);
+                FollowUps.awaitHandled(database);
             }
             app.awaitRequests();
         });

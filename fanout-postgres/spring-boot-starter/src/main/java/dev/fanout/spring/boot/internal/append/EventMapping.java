@@ -3,6 +3,7 @@ package dev.fanout.spring.boot.internal.append;
 
 import dev.fanout.Append;
 import dev.fanout.EntityRef;
+import dev.fanout.spi.internal.HistoryPolicies;
 import dev.fanout.spring.boot.FanoutEvent;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -21,13 +22,20 @@ import org.springframework.expression.spel.standard.SpelExpressionParser;
 import org.springframework.util.ReflectionUtils;
 
 /** The parsed {@link FanoutEvent} annotation of one class. */
-final class EventMapping {
+public final class EventMapping {
+
+    /** The entity type of all events without {@code entity} and {@code id}, which therefore share one default stream. */
+    public static final String UNORDERED = "unordered";
+
+    static final String RECIPE =
+            "Move @FanoutEvent to a record of plain values, and return that record from an @EventListener"
+                    + " for this class. See \"Events that cannot be stored as they are\" in docs/reference/appending.md";
 
     private static final SpelExpressionParser PARSER = new SpelExpressionParser();
 
     private final Class<?> eventClass;
     private final FanoutEvent annotation;
-    private final Expression id;
+    private final @Nullable Expression id;
     private final @Nullable Expression tenant;
 
     EventMapping(Class<?> eventClass) {
@@ -36,19 +44,34 @@ final class EventMapping {
                 Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(eventClass, FanoutEvent.class));
         if (ApplicationEvent.class.isAssignableFrom(eventClass)) {
             throw invalid(
-                    "the class extends ApplicationEvent, whose source would be stored in the payload."
-                            + " Publish a record or a plain class",
-                    null);
+                    "the class extends ApplicationEvent, whose source would be stored in the payload. " + RECIPE, null);
         }
-        this.id = parse("id", annotation.id());
+        if (annotation.deleted() && annotation.id().isEmpty()) {
+            throw invalid(
+                    "deleted = true does not say which entity is deleted. Set entity and id, or remove deleted", null);
+        }
+        this.id = annotation.id().isEmpty() ? null : parse("id", annotation.id());
         this.tenant = annotation.tenant().isEmpty() ? null : parse("tenant", annotation.tenant());
     }
 
+    /** Returns the annotation's entity type, or its default. */
+    public static String entityType(FanoutEvent event) {
+        if (!event.entity().isEmpty()) {
+            return event.entity();
+        }
+        return event.id().isEmpty() ? UNORDERED : event.type();
+    }
+
+    boolean hasFallbackTransaction() {
+        return annotation.fallbackTransaction();
+    }
+
     Append toAppend(Object event) {
-        String entityId = evaluate("id", id, event);
+        String entityId =
+                id == null ? HistoryPolicies.GENERATED_ID_PREFIX + UUID.randomUUID() : evaluate("id", id, event);
         String tenantName = tenant == null ? EntityRef.DEFAULT_TENANT : evaluate("tenant", tenant, event);
         try {
-            Append append = Append.to(new EntityRef(tenantName, annotation.entity(), entityId));
+            Append append = Append.to(new EntityRef(tenantName, entityType(annotation), entityId));
             return annotation.deleted()
                     ? append.deleted(annotation.type(), event)
                     : append.event(annotation.type(), event);
@@ -74,7 +97,13 @@ final class EventMapping {
         try {
             value = unwrap(expression.getValue(event));
         } catch (EvaluationException e) {
-            throw invalid(what + " cannot be evaluated on the event: " + e.getMessage(), e);
+            throw invalid(
+                    what + " cannot be evaluated on the event: " + e.getMessage()
+                            + ". Name a record component, or a property with a public getter",
+                    e);
+        }
+        if (value == null && attribute.equals("tenant")) {
+            throw invalid(what + " is null. Give the event a tenant, or end the expression with ?: 'default'", null);
         }
         if (value == null) {
             throw invalid(

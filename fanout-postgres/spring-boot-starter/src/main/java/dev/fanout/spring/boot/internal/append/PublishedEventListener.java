@@ -2,6 +2,7 @@
 package dev.fanout.spring.boot.internal.append;
 
 import dev.fanout.Append;
+import dev.fanout.CodecException;
 import dev.fanout.spring.boot.EventAppender;
 import dev.fanout.spring.boot.FanoutEvent;
 import java.sql.SQLException;
@@ -16,6 +17,9 @@ import org.springframework.context.event.GenericApplicationListener;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.dao.CannotAcquireLockException;
+import org.springframework.dao.InvalidDataAccessApiUsageException;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Appends each published event whose class has {@link FanoutEvent}, in the publisher's thread and transaction. */
 public final class PublishedEventListener implements GenericApplicationListener {
@@ -66,7 +70,9 @@ public final class PublishedEventListener implements GenericApplicationListener 
             EventMapping mapping = mappings.computeIfAbsent(payload.getClass(), EventMapping::new);
             Append append = mapping.toAppend(payload);
             EventAppender target = appender.get();
-            if (!(target instanceof TransactionalEventAppender own && own.defer(append))) {
+            if (mapping.hasFallbackTransaction() && !canJoin()) {
+                afterAnyCommit(() -> TransactionalEventAppender.appendAlone(target, append));
+            } else if (!(target instanceof TransactionalEventAppender own && own.defer(append))) {
                 target.append(append);
             }
         } catch (RuntimeException e) {
@@ -85,7 +91,49 @@ public final class PublishedEventListener implements GenericApplicationListener 
                                 + ". With fanout.publish=at-commit, a transaction locks the entities of its published events in a fixed order",
                         cause);
             }
+            if (e instanceof InvalidDataAccessApiUsageException refusal && refusal.contains(CodecException.class)) {
+                throw new InvalidDataAccessApiUsageException(
+                        e.getMessage() + ". If you cannot change the class, or it holds JPA entities: "
+                                + EventMapping.RECIPE,
+                        e.getCause());
+            }
             throw e;
         }
+    }
+
+    private boolean canJoin() {
+        DataSource source = dataSource.get();
+        if (source == null) {
+            return !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+        }
+        LiveTransaction transaction = LiveTransaction.current(TransactionalEventAppender.transactionKey(source));
+        return transaction != null && !transaction.isReadOnly();
+    }
+
+    /** Runs the append when Spring would call a listener with {@code fallbackExecution}, and so never after a rollback. */
+    private static void afterAnyCommit(Runnable append) {
+        if (!TransactionSynchronizationManager.isSynchronizationActive()
+                || !TransactionSynchronizationManager.isActualTransactionActive()) {
+            append.run();
+            return;
+        }
+        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            private boolean called;
+
+            @Override
+            public void afterCommit() {
+                called = true;
+                append.run();
+            }
+
+            // Spring skips afterCommit if another afterCommit published the event or failed. Here, it only logs a
+            // failure.
+            @Override
+            public void afterCompletion(int status) {
+                if (status == STATUS_COMMITTED && !called) {
+                    append.run();
+                }
+            }
+        });
     }
 }

@@ -20,6 +20,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
+import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -27,6 +28,12 @@ import org.springframework.util.function.SingletonSupplier;
 
 /** Appends through the connection of the thread's {@link LiveTransaction}. Safe for use by many threads. */
 public final class TransactionalEventAppender implements EventAppender {
+
+    private static final String FALLBACK =
+            ". If a published event need not commit together with a change, set @FanoutEvent(fallbackTransaction = true)";
+
+    /** Set during {@link #appendAlone}. An argument would not pass through the application's proxy or decorator. */
+    private static final ThreadLocal<Boolean> ALONE = new ThreadLocal<>();
 
     private final Supplier<Fanout<Connection>> fanout;
     private final DataSource dataSource;
@@ -66,7 +73,33 @@ public final class TransactionalEventAppender implements EventAppender {
     @Override
     public List<Appended> append(List<Append> batch) {
         Objects.requireNonNull(batch, "batch");
-        return write(flushedTransaction(batch), batch);
+        if (ALONE.get() == null) {
+            return write(flushedTransaction(batch), batch);
+        }
+        try {
+            // A transaction of Spring's manager would also flush the changes in an EntityManager that is open in the
+            // view.
+            return fanout.get().inTransaction(connection -> fanout.get().append(connection, batch));
+        } catch (FanoutException e) {
+            throw AppendExceptions.translate(e);
+        } catch (RuntimeException e) {
+            throw e;
+        } catch (Exception e) {
+            throw new DataAccessResourceFailureException("cannot append in a new transaction: " + e.getMessage(), e);
+        }
+    }
+
+    /** Appends in a transaction of fanout's own. Clears the read-only flag, by which a data source may select a replica. */
+    static void appendAlone(EventAppender appender, Append append) {
+        boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+        TransactionSynchronizationManager.setCurrentTransactionReadOnly(false);
+        ALONE.set(true);
+        try {
+            appender.append(append);
+        } finally {
+            ALONE.remove();
+            TransactionSynchronizationManager.setCurrentTransactionReadOnly(readOnly);
+        }
     }
 
     @Override
@@ -158,12 +191,12 @@ public final class TransactionalEventAppender implements EventAppender {
             throw new InvalidDataAccessApiUsageException("cannot append: this thread has no active transaction on"
                     + " fanout's DataSource. Append or publish inside a @Transactional method or a TransactionTemplate"
                     + " whose manager is a JdbcTransactionManager or JpaTransactionManager bean. After a commit, as in"
-                    + " a @TransactionalEventListener, begin a new transaction with REQUIRES_NEW");
+                    + " a @TransactionalEventListener, begin a new transaction with REQUIRES_NEW" + FALLBACK);
         }
         if (transaction.isReadOnly()) {
             throw new InvalidDataAccessApiUsageException(
                     "cannot append or change a timer: the transaction is read-only."
-                            + " Remove readOnly from the outermost @Transactional, or use a new transaction with REQUIRES_NEW");
+                            + " Remove readOnly from the @Transactional that began it, or use REQUIRES_NEW" + FALLBACK);
         }
         return transaction;
     }

@@ -7,6 +7,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.internal.engine.HandlerDeclarations;
+import dev.fanout.spring.boot.internal.append.EventMapping;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -153,7 +154,7 @@ final class DefaultStreams {
      */
     void carry(String entity, boolean useDefaults) {
         boolean carried = !carriers(Set.of(entity)).isEmpty();
-        if (!carried && !useDefaults) {
+        if (!carried && !useDefaults && !entity.equals(EventMapping.UNORDERED)) {
             return;
         }
         followed.add(entity);

@@ -2,6 +2,7 @@
 package dev.fanout.spring.boot.internal.handlers;
 
 import dev.fanout.spring.boot.FanoutEvent;
+import dev.fanout.spring.boot.internal.append.EventMapping;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
 import java.util.Set;
@@ -10,6 +11,7 @@ import java.util.stream.Stream;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.springframework.context.annotation.ClassPathScanningCandidateComponentProvider;
+import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.io.ResourceLoader;
 
 /** Finds {@link FanoutEvent} classes. */
@@ -41,7 +43,8 @@ final class EventClasses {
                 reader.getAnnotationMetadata()
                         .getAnnotations()
                         .get(FanoutEvent.class)
-                        .getValue("entity", String.class)
+                        .synthesize(MergedAnnotation::isPresent)
+                        .map(EventMapping::entityType)
                         .ifPresent(entities::add);
                 return false;
             });

@@ -3,6 +3,7 @@ package dev.fanout.spring.boot.internal.handlers;
 
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
+import dev.fanout.spring.boot.internal.append.EventMapping;
 import dev.fanout.spring.boot.internal.handlers.HandlerMethod.Role;
 import dev.fanout.spring.boot.internal.transaction.JoiningAttributeSource;
 import dev.fanout.spring.boot.internal.transaction.TransactionManagers;
@@ -76,7 +77,7 @@ record NamedMethod(
             }
             // Only the codec can tell apart subclasses that share an event type.
             payloads.merge(event.type(), payload, (first, second) -> parameter);
-            entities.add(event.entity());
+            entities.add(EventMapping.entityType(event));
         }
         FanoutHandler annotation =
                 Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(method, FanoutHandler.class));

@@ -9,6 +9,7 @@ import dev.fanout.Inspector;
 import dev.fanout.spi.internal.MisspelledTypes;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.internal.FanoutProperties;
+import dev.fanout.spring.boot.internal.append.EventMapping;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
@@ -74,14 +75,14 @@ final class UnreachableHandlers {
         }
         FanoutProperties.Stream declared =
                 bean.factory().getBean(FanoutProperties.class).streams().get(stream == null ? "" : stream);
-        if (declared == null || !declared.entities().contains(event.entity())) {
+        if (declared == null || !declared.entities().contains(EventMapping.entityType(event))) {
             origin(bean, child, stream)
                     .filter(origin -> !origin.entityTypes().isEmpty()
-                            && !origin.entityTypes().contains(event.entity()))
+                            && !origin.entityTypes().contains(EventMapping.entityType(event)))
                     .ifPresent(origin -> LOG.warn(
                             "{}: its @FanoutEvent has the entity '{}', but stream '{}' carries only {}. Read a stream of that entity, or add it to the stream's entities",
                             start,
-                            event.entity(),
+                            EventMapping.entityType(event),
                             origin.name(),
                             origin.entityTypes()));
         }
