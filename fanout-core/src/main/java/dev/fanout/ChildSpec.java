@@ -42,6 +42,7 @@ public final class ChildSpec<T> {
     private @Nullable String target;
     private boolean fromBeginning;
     private Duration delay = Duration.ZERO;
+    private @Nullable Duration timeout;
     private @Nullable Filter filter;
     private @Nullable String filterFunction;
     private int concurrency = 1;
@@ -70,6 +71,7 @@ public final class ChildSpec<T> {
         this.target = other.target;
         this.fromBeginning = other.fromBeginning;
         this.delay = other.delay;
+        this.timeout = other.timeout;
         this.filter = other.filter;
         this.filterFunction = other.filterFunction;
         this.concurrency = other.concurrency;
@@ -300,6 +302,29 @@ public final class ChildSpec<T> {
      */
     public boolean isTransactionPerEvent() {
         return transactionPerEvent;
+    }
+
+    /**
+     * Limits each call of the projection, and of its filter function, in place of {@link Settings#handlerTimeout()}.
+     *
+     * @param limit the time after which a call is interrupted and counts as failed
+     * @return the declaration
+     * @throws IllegalArgumentException if the limit is not positive
+     * @since 0.7.0
+     */
+    public ChildSpec<T> timeout(Duration limit) {
+        ChildSpec<T> copy = new ChildSpec<>(this);
+        copy.timeout = Bounds.positive("timeout", limit);
+        return copy;
+    }
+
+    /**
+     * {@return the limit of a call, or null if {@link Settings#handlerTimeout()} applies}
+     *
+     * @since 0.7.0
+     */
+    public @Nullable Duration timeout() {
+        return timeout;
     }
 
     /**

@@ -5,7 +5,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Indicates that a projection or filter function exceeded {@link Settings#handlerTimeout()} and was interrupted.
+ * Indicates that a projection or filter function exceeded {@link ChildSpec#timeout()} or {@link
+ * Settings#handlerTimeout()} and was interrupted.
  */
 public final class HandlerTimeoutException extends FanoutException {
 
@@ -25,7 +26,8 @@ public final class HandlerTimeoutException extends FanoutException {
                 timeout,
                 "a projection or a filter did not return within " + timeout
                         + " and was interrupted; the call counts as failed:"
-                        + " give its client a shorter timeout of its own, or raise Settings.handlerTimeout",
+                        + " give its client a shorter timeout of its own, or raise Settings.handlerTimeout,"
+                        + " or the timeout of its @FanoutHandler or ChildSpec, which overrides that",
                 cause);
     }
 

@@ -90,7 +90,7 @@ public final class Eraser {
     private void cleanUp(String tenant) {
         boolean more;
         do {
-            more = ErasureMonitor.clearCauses(erasures(), engine.engineConfig().settings());
+            more = ErasureMonitor.clearCauses(erasures(), engine.engineConfig(), engine.childRegistry());
         } while (more);
         erasures().removeEmptyGroups(tenant);
         engine.changed(); // the node's next survey shows the erasure and the requeue requests

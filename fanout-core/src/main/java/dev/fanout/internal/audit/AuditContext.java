@@ -11,6 +11,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The collaborators of one audit's worker.
@@ -34,13 +35,13 @@ record AuditContext(
         return store.platform().nanoTime() - origin;
     }
 
-    /** Runs application code, and interrupts it after the handler timeout. Fails if no call may start. */
+    /** Runs application code, and interrupts it after the handler timeout, or the child's if that is longer. Fails if no call may start. */
     <R> R call(String what, Callable<R> code) throws Exception {
         if (!mayCall.getAsBoolean()) {
             throw new CancellationException("the audit is stopping, or may have lost its lease");
         }
         try (CallWatchdog watchdog =
-                CallWatchdog.unreported(store.platform(), config.settings().handlerTimeout())) {
+                CallWatchdog.unreported(store.platform(), config.longestTimeout(Stream.ofNullable(audit.child())))) {
             watchdog.begin();
             R result;
             try {

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Calls a child's projection for a repair, with the interceptors and the tenant's context of a delivery. */
@@ -114,7 +115,7 @@ final class ProjectionCaller<T> {
         public boolean exclusively(Callable<Boolean> work) throws Exception {
             return AuditRecords.of(store)
                     .orElseThrow()
-                    .whileUnchanged(entity, config.settings().handlerTimeout(), work);
+                    .whileUnchanged(entity, config.longestTimeout(Stream.of(child)), work);
         }
 
         @Override

@@ -174,7 +174,7 @@ final class CrashGuard {
                     + "; look for an OutOfMemoryError or an exit in the handler before you requeue it";
             return new DeliveryResult(List.of(Outcome.park(cause)), false);
         }
-        Deadline turn = new Deadline(now(), delivery.settings.handlerTimeout());
+        Deadline turn = new Deadline(now(), delivery.timeout);
         boolean isEarly = before == CRASHES_TO_PARK - 1 && !slot.isRequested() && !lastCallDelay.isExpired(now());
         if (isEarly || (before > 0 && !tryTake(turn))) {
             delay = isEarly ? lastCallDelay : new Deadline(now(), POLL);

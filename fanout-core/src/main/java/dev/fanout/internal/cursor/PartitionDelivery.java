@@ -69,6 +69,7 @@ final class PartitionDelivery<T> {
     final CrashGuard crashGuard;
     final boolean isProjection;
     final int threads;
+    final Duration timeout;
 
     /** Whether each transaction stores only its gate, and the cursor follows. See {@link GateCommits}. */
     final boolean commitsGates;
@@ -98,7 +99,8 @@ final class PartitionDelivery<T> {
         BooleanSupplier owned = () -> context.leaseGuard().holds(lease);
         BooleanSupplier mayCall = () -> context.leaseGuard().mayCall(lease);
         this.slice = new TimeSlice(platform, mayCall, TimeSlice.LENGTH);
-        Duration timeout = child.periodicWork().callTimeout(settings);
+        this.timeout =
+                Objects.requireNonNullElse(spec.timeout(), child.periodicWork().callTimeout(settings));
         String childWithGaps = DeliveryGaps.isMarked(attachment) ? attachment.declared() : null;
         this.invoker = new ProjectionInvoker(platform, timeout, reporter, child.incarnation(), childWithGaps);
         invoker.sendWhile(owned, mayCall);

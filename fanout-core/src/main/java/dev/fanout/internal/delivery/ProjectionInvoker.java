@@ -32,7 +32,7 @@ public final class ProjectionInvoker {
     private static final long SENDING_NANOS = 2 * TimeSlice.LENGTH;
 
     private final Platform platform;
-    private final Duration timeout;
+    final Duration timeout;
     private final HangListener hangListener;
     private final int incarnation;
     private final @Nullable String childWithGaps;

@@ -11,6 +11,7 @@ import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.internal.engine.SerialDelivery;
 import dev.fanout.spi.internal.engine.SharedTransaction;
+import dev.fanout.spi.internal.engine.TimedDelivery;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -69,8 +70,9 @@ public record TransactionalDelivery<T>(
             batch.prepareCheckpoint();
             boolean committed;
             try {
-                committed = cursors.advance(
-                        child, serial ? new SerialDelivery<T>(this::apply, batch.slice()::mayStart) : this::apply);
+                Cursors.Delivery<T> work =
+                        serial ? new SerialDelivery<T>(this::apply, batch.slice()::mayStart) : this::apply;
+                committed = cursors.advance(child, new TimedDelivery<>(work, invoker.timeout));
             } catch (StoreUnavailableException | FencedException | ForgottenException known) {
                 throw known;
             } catch (RuntimeException failure) {

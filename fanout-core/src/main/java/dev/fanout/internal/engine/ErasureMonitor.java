@@ -2,6 +2,8 @@
 package dev.fanout.internal.engine;
 
 import dev.fanout.Settings;
+import dev.fanout.internal.topology.ChildRegistry;
+import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.spi.Erasures;
 import dev.fanout.spi.Store;
 import java.time.Duration;
@@ -43,8 +45,8 @@ public final class ErasureMonitor {
     }
 
     /** Clears one batch of failure causes, and returns whether more may remain. */
-    public static boolean clearCauses(Erasures erasures, Settings settings) {
-        Duration handler = settings.handlerTimeout();
+    public static boolean clearCauses(Erasures erasures, EngineConfig<?> config, ChildRegistry<?> children) {
+        Duration handler = config.longestTimeout(children.all().stream());
         Duration grace = GRACE.plus(handler.compareTo(LONGEST_HANDLER) < 0 ? handler : LONGEST_HANDLER);
         return erasures.clearCauses(grace, CAUSES_PER_TRANSACTION) >= CAUSES_PER_TRANSACTION;
     }
@@ -67,9 +69,9 @@ public final class ErasureMonitor {
     }
 
     /** Clears late failure causes. Sends no statement if nothing was ever erased. */
-    void sweep() {
+    void sweep(EngineConfig<?> config, ChildRegistry<?> children) {
         if (known > 0) {
-            clearCauses(store.erasures(), settings);
+            clearCauses(store.erasures(), config, children);
         }
     }
 }

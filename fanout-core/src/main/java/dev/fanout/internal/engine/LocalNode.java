@@ -488,7 +488,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         recovery.run(true); // no survey reads the migration history
         filterRollout.sweep();
         housekeeping.sweep();
-        erasureMonitor.sweep();
+        erasureMonitor.sweep(context.config(), childRegistry);
         rateLimiter.sweep();
     }
 

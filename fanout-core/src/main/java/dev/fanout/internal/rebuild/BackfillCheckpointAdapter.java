@@ -6,7 +6,7 @@ import dev.fanout.spi.Cursors;
 import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.internal.GateCommits;
-import dev.fanout.spi.internal.engine.SerialDelivery;
+import dev.fanout.spi.internal.engine.TimedDelivery;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -113,11 +113,7 @@ final class BackfillCheckpointAdapter<T> implements Cursors<T> {
             steps[1] = step == null ? null : written(step);
             return steps[1];
         };
-        boolean committed = cursors.advance(
-                child,
-                delivery instanceof SerialDelivery<T> serial
-                        ? new SerialDelivery<>(adapted, serial.mayStart())
-                        : adapted);
+        boolean committed = cursors.advance(child, TimedDelivery.rewrap(delivery, adapted));
         if (committed) {
             committed(steps[0], steps[1]);
         }

@@ -38,6 +38,10 @@ public final class ChildValidator {
             throw new StartRefusedException("child '" + child.name() + "' declares transactionPerEvent(), but has no"
                     + " transaction; declare it with transactional(..), or remove that option");
         }
+        if (child.timeout() != null && LazyGenerationProjection.projectionOf(child) == null) {
+            throw new StartRefusedException(
+                    "child '" + child.name() + "' declares timeout(..), but calls no projection; remove that option");
+        }
         if (child.kind() == Kind.STREAM) {
             checkTarget(child, streams);
         }

@@ -19,11 +19,14 @@ import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.internal.engine.HandlerDeclarations;
 import dev.fanout.spi.internal.engine.PeriodicWork;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,6 +68,12 @@ public record EngineConfig<T>(
         auditSources = Map.copyOf(auditSources);
         periodicWork = Map.copyOf(periodicWork);
         instanceFilters = Map.copyOf(instanceFilters);
+    }
+
+    /** Returns the longest of the process's handler timeout and the timeouts of these children. */
+    public Duration longestTimeout(Stream<? extends ChildSpec<?>> of) {
+        return of.flatMap(child -> Stream.ofNullable(child.timeout()))
+                .reduce(settings.handlerTimeout(), BinaryOperator.maxBy(Duration::compareTo));
     }
 
     /** Returns the context for the calls of a child, or null if it has none. */

@@ -56,6 +56,7 @@ public abstract sealed class LazyGenerationProjection<P> implements BatchMethod.
         };
         same = same.concurrency(child.concurrency());
         same = child.isTransactionPerEvent() ? same.transactionPerEvent() : same;
+        same = child.timeout() == null ? same : same.timeout(child.timeout());
         return child.isLatestOnly() ? same.latestOnly() : same;
     }
 

@@ -56,19 +56,20 @@ final class SlowHandlerNode {
         this.store = store;
         this.lateCalls = lateCalls;
         this.handler = SlowHandler.of(body.apply(this), 0, setup.takesBatches());
-        this.fanout =
-                Fanout.builder(new ObservedStore())
-                        .nodeName(name)
-                        .codec(new IntegerCodec())
-                        .settings(setup.settings())
-                        .stream(Child.ASSETS, stream -> stream.entities("asset").partitions(setup.partitions()))
-                        .child(CHILD, child -> declare(child.of(Child.ASSETS)))
-                        .build();
+        this.fanout = Fanout.builder(new ObservedStore())
+                .nodeName(name)
+                .codec(new IntegerCodec())
+                // A projection declares its own timeout, so the process's must have no effect on it.
+                .settings(setup.isQueue() ? setup.settings() : setup.settings().handlerTimeout(Duration.ofSeconds(1)))
+                .stream(Child.ASSETS, stream -> stream.entities("asset").partitions(setup.partitions()))
+                .child(CHILD, child -> declare(child.of(Child.ASSETS)))
+                .build();
     }
 
-    private ChildSpec<MemoryTransaction> declare(ChildSpec<MemoryTransaction> child) {
+    private ChildSpec<MemoryTransaction> declare(ChildSpec<MemoryTransaction> untimed) {
+        ChildSpec<MemoryTransaction> child = untimed.timeout(setup.settings().handlerTimeout());
         return switch (setup.kind()) {
-            case QUEUE -> child.queue();
+            case QUEUE -> untimed.queue();
             case TRANSACTIONAL -> child.transactional(handler).concurrency(setup.concurrency());
             case SELF_GATED -> child.selfGated(handler).concurrency(setup.concurrency());
             default -> child.projection(handler).concurrency(setup.concurrency());

@@ -23,6 +23,7 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.internal.GateCommits;
 import dev.fanout.spi.internal.engine.SerialDelivery;
+import dev.fanout.spi.internal.engine.TimedDelivery;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -213,8 +214,11 @@ public final class PostgresCursors implements Cursors<Connection> {
 
     @Override
     public boolean advance(String child, Delivery<Connection> delivery) throws Exception {
-        if (!(delivery instanceof SerialDelivery<Connection> serial)) {
-            return attempt(child, delivery);
+        TimedDelivery<Connection> timed = delivery instanceof TimedDelivery<Connection> given
+                ? given
+                : new TimedDelivery<>(delivery, storeContext.settings().handlerTimeout());
+        if (!(timed.delivery() instanceof SerialDelivery<Connection> serial)) {
+            return attempt(child, timed);
         }
         // Partitions queue here, and processes in the server.
         Lock turn = connectionLimiter.turn(child);
@@ -222,7 +226,7 @@ public final class PostgresCursors implements Cursors<Connection> {
         try {
             while (serial.mayStart().getAsBoolean()) {
                 try {
-                    return attempt(child, delivery);
+                    return attempt(child, timed);
                 } catch (TurnTimedOut stillBusy) {
                     // The connection and its permit are released, so that other children get them first.
                 }
@@ -233,7 +237,7 @@ public final class PostgresCursors implements Cursors<Connection> {
         }
     }
 
-    private boolean attempt(String child, Delivery<Connection> delivery) throws Exception {
+    private boolean attempt(String child, TimedDelivery<Connection> delivery) throws Exception {
         AtomicReference<@Nullable DeadlockGuard> used = new AtomicReference<>();
         connectionLimiter.acquire(child);
         try {
@@ -263,13 +267,13 @@ public final class PostgresCursors implements Cursors<Connection> {
             Connection connection,
             NetworkTimeout limit,
             BackendCancel cancel,
-            Delivery<Connection> delivery,
+            TimedDelivery<Connection> delivery,
             AtomicReference<@Nullable DeadlockGuard> used)
             throws Exception {
         limit.useForEngine();
         DeadlockGuard guard = new DeadlockGuard(storeContext, platform, reserved, connection, cancel);
         used.set(guard);
-        boolean serial = delivery instanceof SerialDelivery;
+        boolean serial = delivery.delivery() instanceof SerialDelivery;
         try (NamedStatement begin = serial
                 ? statements.prepare(connection, "cursor/begin-delivery", "cursor/try-turn")
                 : statements.prepare(connection, "cursor/begin-delivery")) {
@@ -287,7 +291,7 @@ public final class PostgresCursors implements Cursors<Connection> {
             }
             guard.begin(backend, deadlockTimeout);
         }
-        Duration handlerTimeout = storeContext.settings().handlerTimeout();
+        Duration handlerTimeout = delivery.timeout();
         limit.useForApplication(handlerTimeout);
         // An interrupted call gets one more lease to return before it loses its locks.
         Duration longest = handlerTimeout
@@ -302,7 +306,7 @@ public final class PostgresCursors implements Cursors<Connection> {
                 steps.commit(connection);
             } else {
                 new InterceptorManagedTransaction(connection, guard, steps)
-                        .run(interceptor, lost -> translateFailure(lost, true, keepAlive));
+                        .run(interceptor, lost -> translateFailure(lost, true, keepAlive, handlerTimeout));
             }
         } finally {
             guard.releaseSessionLocks();
@@ -327,7 +331,7 @@ public final class PostgresCursors implements Cursors<Connection> {
             BackendCancel cancel,
             TransactionKeepAlive keepAlive,
             DeadlockGuard guard,
-            Delivery<Connection> delivery) {
+            TimedDelivery<Connection> delivery) {
         return new InterceptorManagedTransaction.Steps() {
             private @Nullable Advance advance;
 
@@ -339,7 +343,7 @@ public final class PostgresCursors implements Cursors<Connection> {
             @Override
             public void beforeCommit() {
                 if (!GateCommits.isGateCommit(Objects.requireNonNull(advance))) {
-                    writeCheckpoint(connection, limit, keepAlive, advance);
+                    writeCheckpoint(connection, limit, keepAlive, advance, delivery.timeout());
                 }
                 guard.close();
                 if (guard.hasConflict()) {
@@ -352,20 +356,24 @@ public final class PostgresCursors implements Cursors<Connection> {
             @Override
             public void commit(Connection tx) throws SQLException {
                 if (GateCommits.isGateCommit(Objects.requireNonNull(advance))) {
-                    writeCheckpoint(tx, limit, keepAlive, advance);
+                    writeCheckpoint(tx, limit, keepAlive, advance, delivery.timeout());
                 }
                 tx.commit(); // After a gate commit, the driver sends nothing.
             }
 
             @Override
             public void afterCommit() {
-                limit.useForApplication(storeContext.settings().handlerTimeout());
+                limit.useForApplication(delivery.timeout());
             }
         };
     }
 
     private void writeCheckpoint(
-            Connection connection, NetworkTimeout limit, TransactionKeepAlive keepAlive, Advance advance) {
+            Connection connection,
+            NetworkTimeout limit,
+            TransactionKeepAlive keepAlive,
+            Advance advance,
+            Duration timeout) {
         keepAlive.close();
         boolean wasClosed = false;
         try {
@@ -378,7 +386,7 @@ public final class PostgresCursors implements Cursors<Connection> {
                         .run(connection, "cursor/end-delivery", List.of(storeContext.idleTimeout()), 4);
             }
         } catch (SQLException e) {
-            throw translateFailure(e, wasClosed, keepAlive);
+            throw translateFailure(e, wasClosed, keepAlive, timeout);
         }
     }
 
@@ -419,7 +427,8 @@ public final class PostgresCursors implements Cursors<Connection> {
     }
 
     /** Translates a checkpoint failure. A connection lost through the projection's own behaviour is not an outage. */
-    private RuntimeException translateFailure(SQLException failure, boolean wasClosed, TransactionKeepAlive keepAlive) {
+    private RuntimeException translateFailure(
+            SQLException failure, boolean wasClosed, TransactionKeepAlive keepAlive, Duration timeout) {
         if (SqlFailures.otherTransaction(failure)) {
             return new FanoutException(
                     "the projection ended the transaction that it was given, by SQL; what it did before that may stay, and is done"
@@ -427,7 +436,7 @@ public final class PostgresCursors implements Cursors<Connection> {
                     failure);
         }
         if (SqlFailures.unavailable(failure) && keepAlive.isOverdue()) {
-            return new HandlerTimeoutException(storeContext.settings().handlerTimeout(), failure);
+            return new HandlerTimeoutException(timeout, failure);
         }
         return wasClosed || SqlFailures.sessionEnded(failure)
                 ? new SqlFailedException("the connection was lost while the projection had it", failure)

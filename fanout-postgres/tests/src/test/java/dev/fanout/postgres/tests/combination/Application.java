@@ -162,7 +162,12 @@ final class Application implements AutoCloseable {
                                 .latestOnly()
                                 .selfGated(stores.get("latest"))
                                 .audit(AUDIT.store(stores.get(AUDITED).audited(0))))
-                .child(TOTALS, c -> c.of(STREAM).transactional(totals).transactionPerEvent())
+                .child(
+                        TOTALS,
+                        c -> c.of(STREAM)
+                                .transactional(totals)
+                                .transactionPerEvent()
+                                .timeout(Duration.ofSeconds(90)))
                 .child(FORWARDER, c -> c.of(STREAM).filter(Filter.type("customer.*")).stream(CHILD_STREAM))
                 .child("audit-trail", c -> c.of(CHILD_STREAM).projection(stores.get("audit-trail")))
                 .child(QUEUE, c -> c.of(STREAM).queue());
