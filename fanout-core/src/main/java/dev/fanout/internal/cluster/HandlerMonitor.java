@@ -104,7 +104,10 @@ public final class HandlerMonitor {
             if (advertised(name, alive).stream().anyMatch(own::isOtherService)) {
                 shared.add(name);
             }
-            if (survey.layout().attachment(name).isPresent() && !replaced.contains(name)) {
+            boolean runsRenamed = survey.layout().renamedFrom(name).stream()
+                    .flatMap(renamed -> advertised(renamed.child(), alive).stream())
+                    .anyMatch(successor -> !own.isOtherService(successor));
+            if (runsRenamed || (survey.layout().attachment(name).isPresent() && !replaced.contains(name))) {
                 unattached.remove(name);
             } else if (!unattached.add(name)) { // after a restore, one survey precedes the new attachment
                 found.add(detached(name, survey.layout()));

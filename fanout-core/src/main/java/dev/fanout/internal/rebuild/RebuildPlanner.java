@@ -57,7 +57,8 @@ public record RebuildPlanner<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
             throw refused(
                     spec,
                     "its projection does not implement reset(), so its store cannot be emptied: implement reset() (@OnReset"
-                            + " in Spring; with Generations, on the projection that open(..) returns). The option"
+                            + " in Spring, or @OnReset(\"" + child + "\") for a @FanoutHandler;"
+                            + " with Generations, on the projection that open(..) returns). The option"
                             + " SIDE_EFFECTS skips this check, but then applies every event again on top of the existing"
                             + " data, which doubles counters and repeats emails");
         }

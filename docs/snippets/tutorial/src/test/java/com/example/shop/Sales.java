@@ -2,12 +2,13 @@
 // snippet: shop-Sales
 package com.example.shop;
 
-import dev.fanout.spring.boot.FanoutProjection;
-import dev.fanout.spring.boot.OnEvent;
+import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.OnReset;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.stereotype.Component;
+import org.springframework.transaction.annotation.Transactional;
 
-@FanoutProjection(name = "sales", stream = "order", transactional = true)
+@Component
 class Sales {
     private final JdbcTemplate jdbc;
 
@@ -15,12 +16,13 @@ class Sales {
         this.jdbc = jdbc;
     }
 
-    @OnEvent
+    @FanoutHandler("sales")
+    @Transactional
     void add(Orders.Placed order) {
         jdbc.update("insert into sale values (?, ?)", order.item(), order.cents());
     }
 
-    @OnReset
+    @OnReset("sales")
     void reset() {
         jdbc.update("delete from sale");
     }

@@ -19,7 +19,8 @@ import org.springframework.aot.hint.annotation.Reflective;
  * }
  * </pre>
  *
- * <p>The parameter's class has {@link FanoutEvent}, or is a sealed supertype of such classes. The method may also take the {@link
+ * <p>The parameter's class has {@link FanoutEvent}, or is a sealed supertype of such classes. Any other interface or
+ * abstract class stands for its annotated subtypes in the application's packages. The method may also take the {@link
  * dev.fanout.Event}, and returns {@code void} or an {@link dev.fanout.Outcome}.
  *
  * <p>With {@code @Transactional} on the method or its class, the call runs in the transaction that stores the handler's position, so
@@ -67,4 +68,45 @@ public @interface FanoutHandler {
      * @return the name of a declared stream, or empty to select it by the entity type
      */
     String stream() default "";
+
+    /**
+     * The handler's previous name. The handler keeps its position, and processes with that name stop running it.
+     *
+     * @return the name, or empty if the handler was not renamed
+     * @see dev.fanout.ChildSpec#renamedFrom(String)
+     * @since 0.7.0
+     */
+    String renamedFrom() default "";
+
+    /**
+     * How long after its publication an event is delivered. During a rollout, the longest delay applies.
+     *
+     * @return a duration such as {@code 30s} or {@code PT15M}; empty for none
+     * @since 0.7.0
+     */
+    String delay() default "";
+
+    /**
+     * The intervals at which a failed event is retried once it has used up its attempts.
+     *
+     * @return durations as in {@link FanoutProjection#retrySchedule()}, such as {@code 5m, 1h, 1d}
+     * @since 0.7.0
+     */
+    String retrySchedule() default "";
+
+    /**
+     * The time after which a call is interrupted and counts as failed.
+     *
+     * @return a duration such as {@code 5m}; empty for the property {@code fanout.handler-timeout}
+     * @since 0.7.0
+     */
+    String timeout() default "";
+
+    /**
+     * Whether a new handler starts with the events that its stream still retains. Older ones need {@link OnReset} and a rebuild.
+     *
+     * @return true to start at the oldest retained event
+     * @since 0.7.0
+     */
+    boolean fromBeginning() default false;
 }

@@ -9,10 +9,10 @@ import java.lang.annotation.Target;
 import org.springframework.aot.hint.annotation.Reflective;
 
 /**
- * Marks the method that empties the derived store of a {@link FanoutProjection} bean with {@link OnEvent} methods. The engine calls
- * it at the start of an in-place rebuild, and refuses such a rebuild if the bean has none.
+ * Marks the method that empties the derived store of a {@link FanoutHandler}, or of a {@link FanoutProjection} bean with {@link
+ * OnEvent} methods. The engine calls it at the start of an in-place rebuild, and refuses such a rebuild if there is none.
  *
- * <p>The method returns {@code void}. In a transactional projection it runs in a transaction and may take that transaction's {@link
+ * <p>The method returns {@code void}. For a transactional handler or projection it runs in a transaction and may take that transaction's {@link
  * java.sql.Connection}. It has no other parameters.
  *
  * @see dev.fanout.Rebuilds#start
@@ -21,4 +21,13 @@ import org.springframework.aot.hint.annotation.Reflective;
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
 @Reflective
-public @interface OnReset {}
+public @interface OnReset {
+
+    /**
+     * The {@link FanoutHandler} whose data the method deletes. The method can then be in any bean.
+     *
+     * @return the handler's name, which may contain placeholders; empty in a projection
+     * @since 0.7.0
+     */
+    String value() default "";
+}

@@ -56,7 +56,7 @@ final class DefaultStreams {
     }
 
     /** Returns the stream that a handler reads, and declares it if necessary. */
-    String streamOf(NamedHandler handler) {
+    String streamOf(NamedHandler handler, @Nullable String formerName) {
         if (!handler.stream().isEmpty()) {
             noteRoutes(handler.stream(), handler.entities());
             return handler.stream();
@@ -64,6 +64,7 @@ final class DefaultStreams {
         SortedSet<String> entities = handler.entities();
         String name = stored.attachment(handler.name())
                 .or(() -> stored.renamedFrom(handler.name()))
+                .or(() -> Optional.ofNullable(formerName).flatMap(stored::attachment))
                 .flatMap(position -> stored.stream(position.stream()))
                 .map(Layout.Stream::name)
                 .orElseGet(() -> select(handler));

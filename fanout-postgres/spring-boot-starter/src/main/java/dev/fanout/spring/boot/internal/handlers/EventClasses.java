@@ -4,15 +4,21 @@ package dev.fanout.spring.boot.internal.handlers;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.internal.append.EventMapping;
 import java.lang.reflect.Modifier;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.springframework.context.annotation.ClassPathScanningCandidateComponentProvider;
-import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.io.ResourceLoader;
+import org.springframework.core.type.AnnotationMetadata;
+import org.springframework.util.ClassUtils;
 
 /** Finds {@link FanoutEvent} classes. */
 final class EventClasses {
@@ -29,6 +35,25 @@ final class EventClasses {
                 Arrays.stream(parameter.getPermittedSubclasses()).flatMap(EventClasses::of));
     }
 
+    /** Like {@link #of}, but replaces each abstract type without the annotation by its annotated subtypes, if it has any. */
+    static List<Class<?>> receivedBy(HandlerMethod method, BeanFactory beans, ResourceLoader resources) {
+        ResolvableType parameter = ResolvableType.forType(method.payloadType());
+        Set<Class<?>> received = new LinkedHashSet<>();
+        for (Class<?> type : of(method.payloadClass()).toList()) {
+            List<Class<?>> subtypes = List.of();
+            if (Modifier.isAbstract(type.getModifiers())
+                    && !AnnotatedElementUtils.hasAnnotation(type, FanoutEvent.class)) {
+                subtypes = scan(beans, resources).stream()
+                        .<Class<?>>map(
+                                event -> ClassUtils.resolveClassName(event.getClassName(), resources.getClassLoader()))
+                        .filter(event -> type.isAssignableFrom(event) && parameter.isAssignableFrom(event))
+                        .toList();
+            }
+            received.addAll(subtypes.isEmpty() ? List.of(type) : subtypes);
+        }
+        return List.copyOf(received);
+    }
+
     /**
      * Returns the entity types of the event classes in the application's packages. Loads no class.
      *
@@ -36,20 +61,26 @@ final class EventClasses {
      */
     static Set<String> entityTypes(BeanFactory beans, ResourceLoader resources) {
         Set<String> entities = new TreeSet<>();
+        for (AnnotationMetadata event : scan(beans, resources)) {
+            entities.add(EventMapping.entityType(
+                    event.getAnnotations().get(FanoutEvent.class).synthesize()));
+        }
+        return entities;
+    }
+
+    private static List<AnnotationMetadata> scan(BeanFactory beans, ResourceLoader resources) {
+        List<AnnotationMetadata> events = new ArrayList<>();
         if (AutoConfigurationPackages.has(beans)) {
             var scanner = new ClassPathScanningCandidateComponentProvider(false);
             scanner.setResourceLoader(resources);
             scanner.addIncludeFilter((reader, readers) -> {
-                reader.getAnnotationMetadata()
-                        .getAnnotations()
-                        .get(FanoutEvent.class)
-                        .synthesize(MergedAnnotation::isPresent)
-                        .map(EventMapping::entityType)
-                        .ifPresent(entities::add);
+                if (reader.getAnnotationMetadata().isAnnotated(FanoutEvent.class.getName())) {
+                    events.add(reader.getAnnotationMetadata());
+                }
                 return false;
             });
             AutoConfigurationPackages.get(beans).forEach(scanner::findCandidateComponents);
         }
-        return entities;
+        return events;
     }
 }

@@ -104,13 +104,17 @@ record HandlerBean(
             String schedule,
             Class<? extends Throwable>[] retryOn,
             Class<? extends Throwable>[] noRetryOn) {
-        ChildSpec<T> scheduled = attribute(
+        ChildSpec<T> scheduled = retrySchedule(child, schedule);
+        return attribute("noRetryOn", "", unused -> scheduled.retryOn(retryOn).noRetryOn(noRetryOn));
+    }
+
+    <T> ChildSpec<T> retrySchedule(ChildSpec<T> child, String schedule) {
+        return attribute(
                 "retrySchedule",
                 schedule,
                 text -> text.strip().equals("none")
                         ? child.inheritRetrySchedule(false)
                         : child.retrySchedule(durations(text)));
-        return attribute("noRetryOn", "", unused -> scheduled.retryOn(retryOn).noRetryOn(noRetryOn));
     }
 
     static Duration[] durations(String text) {

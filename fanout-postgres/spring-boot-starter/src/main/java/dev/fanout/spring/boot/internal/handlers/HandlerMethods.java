@@ -51,7 +51,9 @@ final class HandlerMethods {
      */
     static HandlerMethods of(HandlerBean bean, Class<?> type, Role role, @Nullable Class<?> implemented) {
         List<Method> handlers = annotated(type, OnEvent.class);
-        List<Method> resets = annotated(type, OnReset.class);
+        List<Method> resets = annotated(type, OnReset.class).stream()
+                .filter(NamedReset::isUnnamed)
+                .toList();
         if (implemented != null && !(handlers.isEmpty() && resets.isEmpty())) {
             throw bean.refused(
                     handlers.isEmpty() ? resets.get(0) : handlers.get(0),

@@ -74,7 +74,7 @@ public final class HandlerRegistry
         this.resources = resources;
         List<HandlerBean> beans = HandlerBean.all(factory, properties);
         beans.forEach(this::read);
-        this.handlers = NamedHandler.all(beans);
+        this.handlers = NamedHandler.all(beans, resources);
     }
 
     /**
@@ -195,7 +195,7 @@ public final class HandlerRegistry
             children.forEach((handler, child) -> declare(
                     builder,
                     handler.bean(),
-                    handler.bean().attribute("stream", defaults.streamOf(handler), child::of),
+                    handler.bean().attribute("stream", defaults.streamOf(handler, child.renamedFrom()), child::of),
                     owners));
             entities.forEach(entity -> defaults.carry(entity, useDefaults));
             BuilderAccess.handlers(
@@ -296,7 +296,19 @@ public final class HandlerRegistry
             handler.resolve();
         }
         for (HandlerBean bean : HandlerBean.all(factory, properties)) {
-            NamedMethod.of(bean).forEach(this::checkHandler);
+            NamedMethod.of(bean, resources).forEach(this::checkHandler);
+            NamedReset.of(bean).forEach(this::checkReset);
+        }
+    }
+
+    private void checkReset(NamedReset reset) {
+        if (handlers.stream().noneMatch(handler -> handler.isResetBy(reset))) {
+            String problem =
+                    handlers.stream().anyMatch(handler -> handler.name().equals(reset.name()))
+                            ? "the bean's declared type lacks this method; declare its class as the return type of the @Bean method"
+                            : "no @FanoutHandler is named '" + reset.name()
+                                    + "'; correct the name, or omit it in a @FanoutProjection";
+            throw reset.bean().refused(reset.method(), problem);
         }
     }
 
@@ -328,12 +340,14 @@ public final class HandlerRegistry
         }
     }
 
-    /** Returns whether an {@code @OnEvent} method takes this class, or one of the application's classes above it. */
+    /** Returns whether a handler or an {@code @OnEvent} method takes this class, or one of the application's classes above it. */
     boolean takes(Class<?> payload) {
-        return Stream.concat(
+        Stream<HandlerMethod> onEvent = Stream.concat(
                         projections.stream().map(one -> one.projection().methods()),
                         consumers.stream().map(ConsumerDefinition::methods))
-                .flatMap(methods -> methods.handlers().stream().map(HandlerMethod::payloadClass))
+                .flatMap(methods -> methods.handlers().stream());
+        return Stream.concat(onEvent, namedMethods().map(NamedMethod::handler))
+                .map(HandlerMethod::payloadClass)
                 .anyMatch(taken ->
                         taken.isAssignableFrom(payload) && !taken.getName().startsWith("java."));
     }
@@ -364,13 +378,16 @@ public final class HandlerRegistry
 
     private static void checkNoStrayHandler(HandlerBean bean) {
         List<Method> methods = new ArrayList<>(HandlerMethods.annotated(bean, OnEvent.class));
-        methods.addAll(HandlerMethods.annotated(bean, OnReset.class));
+        HandlerMethods.annotated(bean, OnReset.class).stream()
+                .filter(NamedReset::isUnnamed)
+                .forEach(methods::add);
         if (!methods.isEmpty()
                 && bean.annotation(FanoutProjection.class) == null
                 && bean.annotation(FanoutConsumer.class) == null) {
             throw bean.refused(
                     methods.get(0),
-                    "fanout would never call it; add @FanoutProjection or @FanoutConsumer to the class or to its @Bean method");
+                    "fanout would never call it; add @FanoutProjection or @FanoutConsumer to the class or to its @Bean method."
+                            + " To reset a @FanoutHandler, name it, as in @OnReset(\"sales\")");
         }
     }
 }

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.handlers;
 
+import static dev.fanout.spring.boot.internal.handlers.HandlerBean.duration;
+
 import dev.fanout.ChildSpec;
 import dev.fanout.Event;
+import dev.fanout.Generations;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.StartRefusedException;
 import dev.fanout.TransactionalProjection;
+import dev.fanout.spi.ProjectionAdapter;
 import dev.fanout.spi.internal.engine.SerialProjection;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.internal.transaction.JoiningAttributeSource;
@@ -18,17 +22,20 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.io.ResourceLoader;
 
 /** The projection of all {@link FanoutHandler} methods with one name. It obtains their beans on first use. Thread-safe. */
-final class NamedHandler implements Projection, TransactionalProjection<Connection>, SerialProjection {
+final class NamedHandler
+        implements Projection, TransactionalProjection<Connection>, SerialProjection, ProjectionAdapter {
 
     private static final String DEFAULT_CONCURRENCY = "8";
 
     private final List<NamedMethod> methods;
-
+    private final @Nullable NamedReset reset;
     private final HandlerMethods routes;
     private final SkippedErasures erasures;
     private final boolean serial;
@@ -43,8 +50,17 @@ final class NamedHandler implements Projection, TransactionalProjection<Connecti
         }
     }
 
-    private NamedHandler(List<NamedMethod> methods) {
+    private NamedHandler(List<NamedMethod> methods, List<NamedReset> resets) {
         this.methods = methods;
+        this.reset = resets.stream()
+                .filter(one -> one.name().equals(name()))
+                .reduce((first, second) -> {
+                    throw second.bean()
+                            .refused(
+                                    second.method(),
+                                    first.bean() + " already resets '" + name() + "'; keep one @OnReset method");
+                })
+                .orElse(null);
         Map<String, NamedMethod> byType = new HashMap<>();
         Map<String, HandlerMethod> handlers = new HashMap<>();
         for (NamedMethod method : methods) {
@@ -60,18 +76,19 @@ final class NamedHandler implements Projection, TransactionalProjection<Connecti
             }
         }
         this.routes = HandlerMethods.ofTypes(bean(), handlers);
-        this.erasures = new SkippedErasures(bean(), routes, name(), false);
+        this.erasures = new SkippedErasures(bean(), routes, name(), reset != null);
         this.serial = shared("concurrency", FanoutHandler::concurrency, "").isEmpty();
     }
 
     /** Groups the methods of all beans by name. */
-    static List<NamedHandler> all(List<HandlerBean> beans) {
+    static List<NamedHandler> all(List<HandlerBean> beans, ResourceLoader resources) {
+        List<NamedReset> resets = beans.stream().flatMap(NamedReset::of).toList();
         return beans.stream()
-                .flatMap(bean -> NamedMethod.of(bean).stream())
+                .flatMap(bean -> NamedMethod.of(bean, resources).stream())
                 .collect(Collectors.groupingBy(NamedMethod::name, TreeMap::new, Collectors.toList()))
                 .values()
                 .stream()
-                .map(NamedHandler::new)
+                .map(methods -> new NamedHandler(methods, resets))
                 .toList();
     }
 
@@ -95,15 +112,32 @@ final class NamedHandler implements Projection, TransactionalProjection<Connecti
                 .flatMap(method -> Arrays.stream(method.annotation().noRetryOn()))
                 .distinct()
                 .toArray(Class<?>[]::new);
+        ChildSpec<Connection> scheduled =
+                bean().retrySchedule(parallel, shared("retrySchedule", FanoutHandler::retrySchedule, ""));
         ChildSpec<Connection> child = bean().attribute(
                         "noRetryOn",
                         "",
-                        unused -> parallel.retryOn(Throwable.class).noRetryOn(permanent))
+                        unused -> scheduled.retryOn(Throwable.class).noRetryOn(permanent))
                 .filter(routes.filter(""));
+        child = option(child, "renamedFrom", FanoutHandler::renamedFrom, ChildSpec::renamedFrom);
+        child = option(child, "delay", FanoutHandler::delay, (spec, text) -> spec.delay(duration(text)));
+        child = option(child, "timeout", FanoutHandler::timeout, (spec, text) -> spec.timeout(duration(text)));
+        if (methods.stream().anyMatch(method -> method.annotation().fromBeginning())) {
+            child = child.fromBeginning();
+        }
         if (methods.stream().anyMatch(NamedMethod::requiresNew)) {
             child = child.transactionPerEvent();
         }
         return isTransactional() ? child.transactional(this) : child.projection(this);
+    }
+
+    private ChildSpec<Connection> option(
+            ChildSpec<Connection> child,
+            String attribute,
+            Function<FanoutHandler, String> read,
+            BiFunction<ChildSpec<Connection>, String, ChildSpec<Connection>> set) {
+        String value = shared(attribute, read, "");
+        return value.isEmpty() ? child : bean().attribute(attribute, value, text -> set.apply(child, text));
     }
 
     /** Returns the stream that the annotations name, or the empty string. */
@@ -162,6 +196,39 @@ final class NamedHandler implements Projection, TransactionalProjection<Connecti
     /** Obtains and checks the beans. */
     void resolve() {
         targets();
+        if (reset != null) {
+            reset.invocable(isTransactional());
+        }
+    }
+
+    boolean isResetBy(NamedReset other) {
+        return reset != null
+                && name().equals(other.name())
+                && reset.bean().name().equals(other.bean().name());
+    }
+
+    @Override
+    public boolean canReset() {
+        return reset != null;
+    }
+
+    @Override
+    public @Nullable Generations<?> generations() {
+        return null;
+    }
+
+    @Override
+    public void reset() throws Exception {
+        reset(null);
+    }
+
+    @Override
+    public void reset(@Nullable Connection tx) throws Exception {
+        if (reset == null) {
+            throw bean().refused("it cannot be emptied for a rebuild; add an @OnReset(\"" + name() + "\") method");
+        }
+        reset.invocable(isTransactional()).reset(reset.bean().instance(), tx);
+        erasures.storeEmptied();
     }
 
     /** Takes no lock, because creating a bean takes the container's. */

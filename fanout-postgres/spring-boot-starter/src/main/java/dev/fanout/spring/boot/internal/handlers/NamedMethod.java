@@ -19,6 +19,7 @@ import org.springframework.beans.factory.config.EmbeddedValueResolver;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.io.ResourceLoader;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
 import org.springframework.transaction.interceptor.TransactionAttribute;
@@ -38,13 +39,17 @@ record NamedMethod(
         Map<String, Class<?>> payloads,
         Set<String> entities) {
 
-    static List<NamedMethod> of(HandlerBean bean) {
+    private static final String RECIPE =
+            ". If you cannot change the class, take a @FanoutEvent record that an @EventListener"
+                    + " returns: see \"Events that cannot be stored as they are\" in docs/reference/appending.md";
+
+    static List<NamedMethod> of(HandlerBean bean, ResourceLoader resources) {
         return HandlerMethods.annotated(bean, FanoutHandler.class).stream()
-                .map(method -> of(bean, method))
+                .map(method -> of(bean, method, resources))
                 .toList();
     }
 
-    private static NamedMethod of(HandlerBean bean, Method method) {
+    private static NamedMethod of(HandlerBean bean, Method method, ResourceLoader resources) {
         if (AnnotatedElementUtils.hasAnnotation(method, EventListener.class)) {
             throw bean.refused(
                     method, "it is also an event listener, so it would run twice; remove the listener's annotation");
@@ -61,19 +66,19 @@ record NamedMethod(
         }
         Map<String, Class<?>> payloads = new TreeMap<>();
         Set<String> entities = new TreeSet<>();
-        for (Class<?> payload : EventClasses.of(parameter).distinct().toList()) {
+        for (Class<?> payload : EventClasses.receivedBy(handler, bean.factory(), resources)) {
             if (ApplicationEvent.class.isAssignableFrom(payload)) {
                 throw bean.refused(
                         method,
                         payload.getName() + " extends ApplicationEvent, which fanout cannot store; make it a record"
-                                + " or a plain class");
+                                + " or a plain class" + RECIPE);
             }
             FanoutEvent event = AnnotatedElementUtils.findMergedAnnotation(payload, FanoutEvent.class);
             if (event == null) {
                 throw bean.refused(
                         method,
-                        payload.getName() + " would never arrive; add @FanoutEvent to that class, or seal it if it is"
-                                + " the supertype of your events");
+                        payload.getName() + " would never arrive; add @FanoutEvent to that class, or if it is abstract,"
+                                + " to its subtypes in the application's packages" + RECIPE);
             }
             // Only the codec can tell apart subclasses that share an event type.
             payloads.merge(event.type(), payload, (first, second) -> parameter);

@@ -53,7 +53,7 @@ public final class UnstoredEventListener implements ApplicationListener<PayloadA
                 && context.getBeanProvider(HandlerRegistry.class).stream().anyMatch(registry -> registry.takes(type))
                 && !hasListener(context, event)) {
             LOG.warn(
-                    "{} was published, but is not stored, so its @OnEvent methods do not receive it. Add @FanoutEvent to the class, or append it with EventAppender",
+                    "{} was published, but is not stored, so its handlers do not receive it. Add @FanoutEvent to the class, or append it with EventAppender",
                     type.getName());
         }
     }
