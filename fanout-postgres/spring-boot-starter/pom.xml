@@ -220,6 +220,12 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.springframework.modulith</groupId>
+      <artifactId>spring-modulith-events-jdbc</artifactId>
+      <version>${spring-modulith.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>net.ttddyy.observation</groupId>
       <artifactId>datasource-micrometer</artifactId>
       <version>${datasource-micrometer.version}</version>

@@ -10,17 +10,21 @@ import org.springframework.core.env.Environment;
 public class OnlyWhereRequested implements AutoConfigurationImportFilter, EnvironmentAware {
 
     private boolean requested;
+    private boolean registry;
 
     @Override
     public void setEnvironment(Environment environment) {
         requested = environment.containsProperty("test.modulith");
+        registry = "registry".equals(environment.getProperty("test.modulith"));
     }
 
     @Override
     public boolean[] match(String[] classes, AutoConfigurationMetadata metadata) {
         boolean[] matches = new boolean[classes.length];
         for (int i = 0; i < classes.length; i++) {
-            matches[i] = requested || classes[i] == null || !classes[i].startsWith("org.springframework.modulith.");
+            matches[i] = classes[i] == null
+                    || !classes[i].startsWith("org.springframework.modulith.")
+                    || (classes[i].contains(".jdbc.") ? registry : requested);
         }
         return matches;
     }
