@@ -21,6 +21,7 @@ import dev.fanout.spring.boot.internal.ListenerBeans;
 import dev.fanout.spring.boot.internal.PropertyMapping;
 import dev.fanout.spring.boot.internal.UnknownProperties;
 import dev.fanout.spring.boot.internal.handlers.UnstoredEventListener;
+import dev.fanout.spring.boot.internal.tracing.MdcPropagation;
 import java.sql.Connection;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.ObjectProvider;
@@ -37,6 +38,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.core.NestedExceptionUtils;
+import org.springframework.core.annotation.Order;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.util.ClassUtils;
 
@@ -71,6 +73,17 @@ public final class FanoutAutoConfiguration {
     @Bean
     FanoutCustomizer fanoutUpcasters(ObjectProvider<Upcaster> upcasters) {
         return builder -> upcasters.orderedStream().forEach(builder::upcaster);
+    }
+
+    /** Precedes tracing, so that a delivery's own span replaces a listed traceId or spanId. */
+    @Bean
+    @Order(-1)
+    FanoutCustomizer fanoutMdcPropagation(FanoutProperties properties) {
+        return builder -> {
+            if (!properties.mdcKeys().isEmpty()) {
+                builder.interceptor(new MdcPropagation(properties.mdcKeys()));
+            }
+        };
     }
 
     @Bean
