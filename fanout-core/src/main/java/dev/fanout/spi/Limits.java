@@ -73,7 +73,7 @@ public final class Limits {
                     + ", child '" + child + "' gets them after " + delay
                     + ": a stream keeps its records for the longest"
                     + " delay of its children and " + BEYOND_DELAY + " more; set retention(..) to " + floor
-                    + " or longer");
+                    + " or longer, in Spring Boot with fanout.streams." + stream + ".retention");
         }
     }
 }

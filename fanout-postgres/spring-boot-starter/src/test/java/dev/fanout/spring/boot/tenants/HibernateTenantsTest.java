@@ -14,6 +14,8 @@ import dev.fanout.Projection;
 import dev.fanout.Rebuild;
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutCustomizer;
+import dev.fanout.spring.boot.FanoutEvent;
+import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.spring.boot.OnReset;
@@ -47,6 +49,8 @@ import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.stereotype.Component;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 
 @FanoutTest
@@ -137,6 +141,38 @@ class HibernateTenantsTest {
             } finally {
                 CurrentTenant.clear();
             }
+        }
+    }
+
+    @FanoutEvent(type = "placed", entity = "order", id = "id")
+    record Placed(String id) {}
+
+    @EnableTransactionManagement
+    static class NoteWriter {
+        @PersistenceContext
+        EntityManager entities;
+
+        @Transactional
+        void write(Placed order) {
+            entities.merge(new Note(order.id()));
+        }
+    }
+
+    static class DelegatingHandler {
+        @Autowired
+        NoteWriter writer;
+
+        @FanoutHandler("write-note")
+        void on(Placed order) {
+            writer.write(order);
+        }
+    }
+
+    static class TransactionalHandler extends DelegatingHandler {
+        @Override
+        @Transactional
+        void on(Placed order) {
+            super.on(order);
         }
     }
 
@@ -261,6 +297,22 @@ class HibernateTenantsTest {
         };
         runner(Map.of("hibernate.multi_tenant_connection_provider", provider), Notes.class, TenantContext.class)
                 .run(context -> assertThat(context).getFailure().hasStackTraceContaining("all tenants to one schema"));
+
+        Map<String, Object> perTenant = Map.of("hibernate.multi_tenant_connection_provider", provider);
+        runner(perTenant, TransactionalHandler.class, NoteWriter.class, TenantContext.class)
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasStackTraceContaining("move @Transactional from a @FanoutHandler to another bean"));
+        runner(perTenant, DelegatingHandler.class, NoteWriter.class, TenantContext.class)
+                .run(context -> {
+                    @SuppressWarnings("unchecked")
+                    Fanout<Connection> fanout = context.getBean(Fanout.class);
+                    fanout.inTransaction(tx -> fanout.append(
+                            tx, Append.to(new EntityRef("beta", "order", "1")).event("placed", new Placed("1"))));
+                    await().atMost(TIMEOUT)
+                            .untilAsserted(
+                                    () -> assertThat(database.column(NOTES)).containsExactly("beta/1"));
+                });
     }
 
     private ApplicationContextRunner runner(Map<String, Object> hibernate, Class<?>... beans) {

@@ -80,11 +80,12 @@ final class UnreachableHandlers {
                     .filter(origin -> !origin.entityTypes().isEmpty()
                             && !origin.entityTypes().contains(EventMapping.entityType(event)))
                     .ifPresent(origin -> LOG.warn(
-                            "{}: its @FanoutEvent has the entity '{}', but stream '{}' carries only {}. Read a stream of that entity, or add it to the stream's entities",
+                            "{}: its @FanoutEvent has the entity '{}', but stream '{}' carries only {}. List all these entities in fanout.streams.{}.entities or wherever the stream is declared, or read a stream of that entity under a new name",
                             start,
                             EventMapping.entityType(event),
                             origin.name(),
-                            origin.entityTypes()));
+                            origin.entityTypes(),
+                            origin.name()));
         }
     }
 

@@ -103,7 +103,7 @@ public final class SpringDeliveryInterceptor implements DeliveryInterceptor {
         if (status.isRollbackOnly()) {
             throw new UnexpectedRollbackException("the delivery's transaction was marked rollback-only, usually because"
                     + " a @Transactional method or a JPA call threw and the projection caught the exception: let the"
-                    + " exception propagate, or use noRollbackFor, NESTED or REQUIRES_NEW");
+                    + " exception propagate, or use noRollbackFor, NESTED or REQUIRES_NEW on the method that threw");
         }
     }
 

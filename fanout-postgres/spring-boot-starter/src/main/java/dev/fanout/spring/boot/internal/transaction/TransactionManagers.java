@@ -34,6 +34,9 @@ public final class TransactionManagers {
     private static final boolean JPA_PRESENT = isPresent("jakarta.persistence.EntityManager")
             && isPresent("org.springframework.orm.jpa.JpaTransactionManager");
 
+    private static final String LEAVE_DELIVERY = "accept repeated calls and move @Transactional from a @FanoutHandler"
+            + " to another bean that it calls, or use a projection that is not transactional, with @Transactional methods";
+
     private final ListableBeanFactory beans;
     private final DataSource dataSource;
     private final List<String> projections;
@@ -84,8 +87,8 @@ public final class TransactionManagers {
             refuseOrWarn(
                     "Hibernate would write all tenants to one schema, because it selects a schema or database for each"
                             + " tenant and a delivery brings its own connection",
-                    "Use projections that are not transactional, with @Transactional methods and a DeliveryContext bean."
-                            + " Exclude those that use no tenant's tables in DeliveryContext.appliesTo");
+                    "Define a DeliveryContext bean whose appliesTo excludes those that use no tenant's tables, and for"
+                            + " the others " + LEAVE_DELIVERY);
         } else if (context == null && Jpa.isMultiTenant(manager)) {
             refuseOrWarn(HibernateTenancy.NO_TENANT, HibernateTenancy.DEFINE_CONTEXT);
         }
@@ -210,7 +213,7 @@ public final class TransactionManagers {
 
     private StartRefusedException refusal(String causeAndRemedy) {
         return new StartRefusedException(subject() + " cannot run in a Spring transaction, so effects would not be"
-                + " exactly-once: " + causeAndRemedy + ", or use a projection that is not transactional");
+                + " exactly-once: " + causeAndRemedy + ", or " + LEAVE_DELIVERY);
     }
 
     /** Loaded only if JPA is on the class path. */
