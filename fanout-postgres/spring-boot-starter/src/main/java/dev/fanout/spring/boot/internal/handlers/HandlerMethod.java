@@ -50,7 +50,9 @@ final class HandlerMethod {
         checkCallable(bean, owner, method);
         if (method.getReturnType() != void.class && !Outcome.class.isAssignableFrom(method.getReturnType())) {
             throw bean.refused(
-                    method, "it returns " + method.getReturnType().getSimpleName() + "; return void or Outcome");
+                    method,
+                    "it returns " + method.getReturnType().getSimpleName()
+                            + "; return void or Outcome, and call publishEvent to publish a result");
         }
         List<Type> parameters = new ArrayList<>();
         int payloads = 0;
@@ -58,7 +60,8 @@ final class HandlerMethod {
             ResolvableType type = ResolvableType.forMethodParameter(method, i, owner);
             if (isEventList(type)) {
                 throw bean.refused(
-                        method, "an @OnEvent method takes one event; to receive batches, implement Projection");
+                        method,
+                        "it takes a batch; take one event, or implement Projection in a @FanoutProjection without this method");
             }
             Class<?> raw = type.toClass();
             checkParameter(bean, method, raw, role);
@@ -132,13 +135,19 @@ final class HandlerMethod {
             throw bean.refused(
                     method,
                     "only a transactional projection receives a Connection; remove the parameter"
-                            + (role == Role.PROJECTION ? " or set transactional = true" : ""));
+                            + (role == Role.PROJECTION
+                                    ? ", add @Transactional without readOnly to a @FanoutHandler,"
+                                            + " or set transactional = true on a @FanoutProjection"
+                                    : ""));
         }
         if (type == Queue.Item.class && role != Role.CONSUMER) {
             throw bean.refused(method, "only a @FanoutConsumer receives a Queue.Item; take the Event instead");
         }
         if (type.isPrimitive()) {
-            throw bean.refused(method, "a payload can be null, so it does not fit " + type + "; use the wrapper class");
+            throw bean.refused(
+                    method,
+                    "a payload can be null, so it does not fit " + type + "; use the wrapper class,"
+                            + " or in a @FanoutHandler a class that has @FanoutEvent");
         }
     }
 

@@ -65,7 +65,8 @@ final class NamedHandler
         Map<String, HandlerMethod> handlers = new HashMap<>();
         for (NamedMethod method : methods) {
             if (method.transactional() != isTransactional()) {
-                throw conflict(method, methods.get(0), "only one of them is @Transactional");
+                throw conflict(
+                        method, methods.get(0), "only one of them is @Transactional, which must be on both or neither");
             }
             for (String type : method.payloads().keySet()) {
                 NamedMethod other = byType.put(type, method);
@@ -94,7 +95,7 @@ final class NamedHandler
 
     private static StartRefusedException conflict(NamedMethod one, NamedMethod other, String problem) {
         return new StartRefusedException(one + ": it shares the name '" + one.name() + "' with " + other + ", but "
-                + problem + "; give each method its own name");
+                + problem + "; correct that, or give each method its own name");
     }
 
     /** Returns the child without its stream, which depends on the other declarations. */

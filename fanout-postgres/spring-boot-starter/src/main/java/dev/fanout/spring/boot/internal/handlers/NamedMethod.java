@@ -52,7 +52,9 @@ record NamedMethod(
     private static NamedMethod of(HandlerBean bean, Method method, ResourceLoader resources) {
         if (AnnotatedElementUtils.hasAnnotation(method, EventListener.class)) {
             throw bean.refused(
-                    method, "it is also an event listener, so it would run twice; remove the listener's annotation");
+                    method,
+                    "it is also an event listener, so it would run twice; remove the listener's annotation, and if that"
+                            + " is @ApplicationModuleListener, keep its transaction with @Transactional(propagation = REQUIRES_NEW)");
         }
         AnnotationTransactionAttributeSource source = new AnnotationTransactionAttributeSource(false);
         source.setEmbeddedValueResolver(new EmbeddedValueResolver(bean.factory()));
