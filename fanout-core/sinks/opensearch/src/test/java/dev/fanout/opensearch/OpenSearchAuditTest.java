@@ -47,6 +47,7 @@ import org.opensearch.client.opensearch.OpenSearchClient;
 /** Audits the sink in an engine on PostgreSQL, while writes run. */
 @Tag("long")
 @FanoutTest
+@Tag("slow")
 class OpenSearchAuditTest {
 
     private static final String CHILD = "asset-search";

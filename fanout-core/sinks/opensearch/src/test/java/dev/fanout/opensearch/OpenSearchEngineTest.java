@@ -44,6 +44,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Runs the sink in an engine on PostgreSQL against a real server. */
 @Tag("long")
 @FanoutTest
+@Tag("slow")
 class OpenSearchEngineTest {
 
     private static final Duration LIMIT = Duration.ofMinutes(2);

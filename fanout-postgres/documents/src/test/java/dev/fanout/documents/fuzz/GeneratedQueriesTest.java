@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
  */
 @FanoutTest
 @Tag("long")
+@Tag("slow")
 class GeneratedQueriesTest {
 
     @Test

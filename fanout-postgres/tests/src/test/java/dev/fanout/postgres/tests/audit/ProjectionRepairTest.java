@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Repairs a search table whose projection computes columns that the audit does not compare. */
 @FanoutTest
 @Tag("long")
+@Tag("slow")
 class ProjectionRepairTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

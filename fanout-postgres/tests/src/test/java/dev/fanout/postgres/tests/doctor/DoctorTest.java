@@ -47,6 +47,7 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 /** Uses a server of its own, because roles, server settings and old transactions affect every database. */
 @Tag("long")
+@Tag("slow")
 class DoctorTest {
 
     private static final String ROLE = "\"odd \"\"role\"\"; x\"";

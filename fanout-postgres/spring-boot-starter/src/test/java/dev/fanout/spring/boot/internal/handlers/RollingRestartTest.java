@@ -31,6 +31,7 @@ import org.springframework.context.ConfigurableApplicationContext;
  */
 @FanoutTest
 @Tag("long")
+@Tag("slow")
 class RollingRestartTest {
 
     private static final Duration CALL = Duration.ofMillis(200);
