@@ -43,6 +43,7 @@ public abstract sealed class LazyGenerationProjection<P> implements BatchMethod.
     }
 
     /** Returns a child's declaration with the projection of a generation. The declared projection is generation 0. */
+    @SuppressWarnings("unchecked") // the arrays of exception classes
     public static <T> ChildSpec<T> of(ChildSpec<T> child, int generation) {
         Generations<?> store = generation == 0 ? null : ProjectionCapabilities.generations(child);
         if (store == null) {
@@ -54,7 +55,12 @@ public abstract sealed class LazyGenerationProjection<P> implements BatchMethod.
             case SELF_GATED -> same.selfGated(new External(store, generation));
             default -> same.projection(new External(store, generation));
         };
-        same = same.concurrency(child.concurrency());
+        same = same.concurrency(child.concurrency())
+                .retrySchedule(child.retryIntervals().toArray(Duration[]::new))
+                .inheritRetrySchedule(child.inheritsRetrySchedule())
+                .retryTransientFailures(child.retriesTransientFailures())
+                .retryOn((Class<? extends Throwable>[]) child.retryOnTypes().toArray(Class<?>[]::new))
+                .noRetryOn((Class<? extends Throwable>[]) child.noRetryOnTypes().toArray(Class<?>[]::new));
         same = child.isTransactionPerEvent() ? same.transactionPerEvent() : same;
         same = child.timeout() == null ? same : same.timeout(child.timeout());
         return child.isLatestOnly() ? same.latestOnly() : same;
