@@ -3,6 +3,7 @@ package dev.fanout.postgres.internal.cursor;
 
 import dev.fanout.postgres.internal.jdbc.BackendCancel;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
+import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.internal.engine.SharedTransaction;
@@ -34,33 +35,23 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
     private static final long MAX_WAIT_MILLIS = 400;
     private static final Duration CANCEL_INTERVAL = Duration.ofMillis(20);
 
-    /** After this time, the handler may be waiting for the very connection that is reserved. */
-    private static final Duration MAX_RESERVATION = Duration.ofSeconds(5);
-
     /** A deadlock, and the application's own lock timeout. */
     private static final Set<String> LOCK_ERRORS = Set.of("40P01", "55P03");
 
     private final StoreContext storeContext;
     private final Platform platform;
-    private final ReservedConnection reserved;
     private final Connection connection;
     private final BackendCancel cancel;
     private int pid;
     private long maxWaitMillis;
     private long sharedUntil;
     private Platform.@Nullable Timer timer;
-    private CompletableFuture<Void> rollback = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> running = CompletableFuture.completedFuture(null);
     private boolean shared;
     private boolean closed;
     private volatile boolean conflict;
 
-    DeadlockGuard(
-            StoreContext storeContext,
-            Platform platform,
-            ReservedConnection reserved,
-            Connection connection,
-            BackendCancel cancel) {
-        this.reserved = reserved;
+    DeadlockGuard(StoreContext storeContext, Platform platform, Connection connection, BackendCancel cancel) {
         this.storeContext = storeContext;
         this.platform = platform;
         this.connection = connection;
@@ -80,64 +71,93 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
     @Override
     public boolean mayAddEvent() {
         long left = sharedUntil - platform.nanoTime();
-        if (left > 0 && !shared && reserved.acquire(this)) {
+        if (left > 0 && !shared) {
             shared = true;
             schedule(left);
         }
-        return left > 0 && shared && !conflict;
+        return left > 0 && !conflict;
     }
 
     private synchronized void schedule(long afterNanos) {
         if (!closed) {
-            Duration delay = Duration.ofMillis(Math.max(5, maxWaitMillis / 4)).plusNanos(afterNanos);
-            timer = platform.schedule(delay, () -> platform.execute(this::check));
+            timer = platform.schedule(interval().plusNanos(afterNanos), () -> platform.execute(this::check));
         }
     }
 
     private void check() {
-        if (findConflict()) {
-            rollBack();
+        CompletableFuture<Void> observed = CompletableFuture.runAsync(this::observe, platform::execute);
+        // Without a direct connection, that query may wait for a pool that the conflict itself has exhausted.
+        boolean open = !storeContext.direct().available();
+        while (open
+                && !platform.await(observed, interval().toNanos())
+                && !Thread.currentThread().isInterrupted()) {
+            open = unlessClosed(this::observeBetweenStatements);
         }
-        if (platform.nanoTime() - sharedUntil > MAX_RESERVATION.toNanos()) {
-            reserved.release(this);
-        }
+        observed.join();
         schedule(0);
     }
 
-    private boolean findConflict() {
+    private Duration interval() {
+        return Duration.ofMillis(Math.max(5, maxWaitMillis / 4));
+    }
+
+    private void observe() {
         try {
-            return reserved.run("reading lock waits", observer -> {
-                try (NamedStatement query = storeContext.prepare(observer, "cursor/find-conflict")) {
-                    query.set("pid", pid).set("millis", maxWaitMillis);
-                    return query.results().any();
-                }
-            });
+            if (storeContext.outsidePool("reading lock waits", this::findConflict)) {
+                unlessClosed(this::rollBack);
+            }
         } catch (RuntimeException failure) {
             LOG.debug("the lock waits of a delivery cannot be read", failure);
-            return false;
+        }
+    }
+
+    /** Uses the delivery's own connection, and so waits for the handler's running statement. */
+    private void observeBetweenStatements() {
+        try {
+            if (!conflict && findConflict(connection)) {
+                rollBack();
+            }
+        } catch (SQLException failure) {
+            LOG.debug("a delivery cannot read its own lock waits", failure);
+            if (!SqlFailures.failedTransaction(failure)) {
+                conflict = true; // This query has aborted the transaction, which the commit would not report.
+            }
+        }
+    }
+
+    private boolean findConflict(Connection observer) throws SQLException {
+        try (NamedStatement query = storeContext.prepare(observer, "cursor/find-conflict")) {
+            query.set("pid", pid).set("millis", maxWaitMillis);
+            return query.results().any();
+        }
+    }
+
+    /** Runs a step on the delivery's connection, for which {@link #close} waits. Returns whether it ran. */
+    private boolean unlessClosed(Runnable step) {
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        synchronized (this) {
+            if (closed) {
+                return false;
+            }
+            running = CompletableFuture.allOf(running, ended);
+        }
+        try {
+            step.run();
+            return true;
+        } finally {
+            ended.complete(null);
         }
     }
 
     /** The driver runs one statement at a time, so the rollback gets its turn only once the handler's is cancelled. */
     private void rollBack() {
-        CompletableFuture<Void> ended = new CompletableFuture<>();
-        synchronized (this) {
-            if (closed) {
-                return;
-            }
-            conflict = true;
-            rollback = ended;
+        conflict = true;
+        CompletableFuture<Void> aborted = CompletableFuture.runAsync(this::abort, platform::execute);
+        while (!platform.await(aborted, CANCEL_INTERVAL.toNanos())
+                && !Thread.currentThread().isInterrupted()) {
+            cancelStatement();
         }
-        try {
-            CompletableFuture<Void> aborted = CompletableFuture.runAsync(this::abort, platform::execute);
-            while (!platform.await(aborted, CANCEL_INTERVAL.toNanos())
-                    && !Thread.currentThread().isInterrupted()) {
-                cancelStatement();
-            }
-            aborted.join();
-        } finally {
-            ended.complete(null);
-        }
+        aborted.join();
     }
 
     private void abort() {
@@ -151,7 +171,7 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
     private void cancelStatement() {
         try {
             if (!cancel.cancel()) {
-                reserved.run("cancelling a statement", observer -> {
+                storeContext.outsidePool("cancelling a statement", observer -> {
                     try (NamedStatement call = storeContext.prepare(observer, "cursor/cancel-delivery")) {
                         call.add(pid);
                         return call.execute();
@@ -198,20 +218,14 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
      */
     @Override
     public void close() {
-        CompletableFuture<Void> running;
+        CompletableFuture<Void> last;
         synchronized (this) {
             closed = true;
-            running = rollback;
+            last = running;
             if (timer != null) {
                 timer.cancel();
             }
         }
-        try {
-            running.join();
-        } finally {
-            if (shared) {
-                reserved.release(this);
-            }
-        }
+        last.join();
     }
 }

@@ -76,7 +76,6 @@ public final class PostgresCursors implements Cursors<Connection> {
     private final Statements statements;
     private final GroupCommitCheckpointWriter checkpointWriter;
     private final DeliveryConnectionLimiter connectionLimiter;
-    private final ReservedConnection reserved;
     private final @Nullable DeliveryInterceptor interceptor;
 
     /**
@@ -96,7 +95,6 @@ public final class PostgresCursors implements Cursors<Connection> {
         this.statements = storeContext.statements();
         this.checkpointWriter = new GroupCommitCheckpointWriter(storeContext);
         this.connectionLimiter = new DeliveryConnectionLimiter(deliveries);
-        this.reserved = new ReservedConnection(storeContext, platform);
     }
 
     @Override
@@ -271,7 +269,7 @@ public final class PostgresCursors implements Cursors<Connection> {
             AtomicReference<@Nullable DeadlockGuard> used)
             throws Exception {
         limit.useForEngine();
-        DeadlockGuard guard = new DeadlockGuard(storeContext, platform, reserved, connection, cancel);
+        DeadlockGuard guard = new DeadlockGuard(storeContext, platform, connection, cancel);
         used.set(guard);
         boolean serial = delivery.delivery() instanceof SerialDelivery;
         try (NamedStatement begin = serial
@@ -420,7 +418,7 @@ public final class PostgresCursors implements Cursors<Connection> {
                 }
             };
             new InterceptorManagedTransaction(
-                            connection, new DeadlockGuard(storeContext, platform, reserved, connection, cancel), steps)
+                            connection, new DeadlockGuard(storeContext, platform, connection, cancel), steps)
                     .run(interceptor, lost -> SqlFailures.of(what, lost));
             return true;
         });

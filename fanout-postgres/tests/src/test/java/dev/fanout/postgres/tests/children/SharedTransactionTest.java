@@ -132,8 +132,6 @@ class SharedTransactionTest {
             try (Statement query = tx.createStatement();
                     ResultSet second = query.executeQuery("select from handled where tx = txid_current() offset 1")) {
                 if (!second.next()) {
-                    // Leaves events for a later attempt, if the machine was too busy to share this transaction.
-                    execute(tx, "select pg_sleep(0.04)");
                     return;
                 }
             }
@@ -151,12 +149,13 @@ class SharedTransactionTest {
     }
 
     @Test
-    void a_small_pool_of_another_vendor_keeps_the_second_connection_for_the_handler() throws Exception {
+    void a_small_pool_of_another_vendor_does_not_stall_the_second_connection() throws Exception {
         wrapper = this::hideVendor;
         poolSize = 2;
         deliver(child -> child, this::countAttempt);
 
-        assertThat(mails).hasSize(ORDERS);
+        assertThat(conflicts).hasPositiveValue();
+        assertThat(mails).hasSize(ORDERS + 2 * conflicts.get());
     }
 
     /** Returns a data source that cannot be unwrapped, and lends nothing until {@link #poolHasRoom} completes. */
