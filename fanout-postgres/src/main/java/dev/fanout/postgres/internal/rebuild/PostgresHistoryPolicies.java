@@ -12,10 +12,12 @@ import dev.fanout.spi.FencedException;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.internal.HistoryPolicies;
+import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -173,7 +175,10 @@ class PostgresHistoryPolicies implements HistoryPolicies {
                             .add(lease.resource())
                             .add(lease.node())
                             .add(lease.token());
-                    return batch(call.results().skip(3).rows());
+                    ResultSet row = call.results().skip(3).rows();
+                    Batch batch = batch(row);
+                    deleteEntities(connection, (Long[]) row.getArray(5).getArray());
+                    return batch;
                 } catch (SQLException e) {
                     if (SqlFailures.fenced(e)) {
                         throw new FencedException(lease);
@@ -186,6 +191,17 @@ class PostgresHistoryPolicies implements HistoryPolicies {
             });
         } catch (LockTimeout busy) {
             return new Batch(0, after, true, Set.of());
+        }
+    }
+
+    private void deleteEntities(Connection connection, Long[] entities) throws SQLException {
+        if (entities.length > 0) {
+            try (NamedStatement call = sql.prepare(connection, "rebuild/delete-generated-entities")) {
+                call.set(
+                        "entities",
+                        Arrays.stream(entities).mapToLong(Long::longValue).toArray());
+                call.execute();
+            }
         }
     }
 

@@ -2,8 +2,9 @@
 -- :latest_streams keep the newest event. :limit is the number of events to examine.
 -- Reads: event by a range of its primary key, and by (entity, version) for the entities found; log, at most 2,048 records per
 --   partition if log_chunk is up to date; log_chunk, outbox, parked_event, queue_item, queue_held and queue_undecided, all of them
--- Writes: event, entity, timer, gate, queue_receipt, pruned, compacted, expired_type, erased_type · Locks: those rows
--- Returns how many were removed, the seq to continue after, whether more may follow, and the children that prevent pruning.
+-- Writes: event, timer, gate, queue_receipt, pruned, compacted, expired_type, erased_type · Locks: those rows
+-- Returns how many were removed, the seq to continue after, whether more may follow, the children that prevent pruning,
+--   and the entities for delete-generated-entities.sql.
 -- MUST be one statement: in a single snapshot, a committed event is in the outbox, in a log, parked or queued, or has left them all.
 -- Sets are compared by GROUP BY, by probes, or by a binary search in a sorted array (width_bucket): without statistics, the planner
 -- runs a join as a nested loop over all rows.
@@ -175,19 +176,6 @@ with recursive given as materialized (
        -- The erasure of a tenant reaches derived stores only through the entities that it finds.
        and n.tenant = 'default'
        and not exists (select from ${schema}.timer t where t.entity_id = n.id and t.entity_type = n.type offset 0)
-), forgotten as (
-    -- An entity stays if the application has appended to it or erased it, or if a row still refers to it.
-    -- Five foreign keys have no index, so each deleted row scans their tables. The limit keeps that to 2 GB for a batch.
-    delete from ${schema}.entity e
-     where e.version = 1 and e.no = any (array(
-           select n.entity_no from generated n
-           except
-           select u.entity_no from (select d.entity_no from ${schema}.queue_delivered d
-                                    union all select b.entity_no from ${schema}.queue_block b
-                                    union all select t.entity_no from ${schema}.tenant_log t) u
-            where exists (select from generated)
-            limit (select pg_catalog.floor(2e9 / (1 + sum(pg_catalog.pg_relation_size(('${schema}.' || t.name)::pg_catalog.regclass))))
-                     from pg_catalog.unnest('{queue_item,queue_held,queue_delivered,queue_block,tenant_log}'::text[]) t (name))))
 ), incomplete as (
     insert into ${schema}.pruned as p (stream, before)
     select pg_catalog.unnest(g.windowed), g.cutoff from given g where exists (select from removed)
@@ -209,5 +197,5 @@ with recursive given as materialized (
     on conflict do nothing
 )
 select (select count(*) from removed), coalesce(s.seq - 1, x.last_seq, g.after_seq), s.seq is null and x.events = g.size,
-       array(select h.child from holders h)
+       array(select h.child from holders h), array(select n.entity_no from generated n)
   from given g, stop s, (select count(*) as events, max(v.seq) as last_seq from examined v) x
