@@ -36,7 +36,7 @@ public @interface FanoutEvent {
 
     /**
      * The entity type, such as {@code order}. It selects the streams. The starter declares one for an application that has a {@link FanoutHandler} or only publishes.
-     * The default is the event type if there is an {@link #id}, and otherwise {@code unordered}.
+     * The default is the event type if there is an {@link #id}, and otherwise {@code fanout-unordered}.
      *
      * @return the entity type
      */

@@ -172,7 +172,7 @@ class ExistingEventsTest {
 
         Event first = received("first");
         assertThat(first.deleted()).isFalse();
-        assertThat(first.entity().type()).isEqualTo("unordered");
+        assertThat(first.entity().type()).isEqualTo("fanout-unordered");
         assertThat(first.entity()).isNotEqualTo(received("second").entity());
     }
 

@@ -25,7 +25,7 @@ import org.springframework.util.ReflectionUtils;
 public final class EventMapping {
 
     /** The entity type of all events without {@code entity} and {@code id}, which therefore share one default stream. */
-    public static final String UNORDERED = "unordered";
+    public static final String UNORDERED = "fanout-unordered";
 
     static final String RECIPE =
             "Move @FanoutEvent to a record of plain values, and return that record from an @EventListener"
