@@ -13,7 +13,6 @@ import dev.fanout.internal.append.FanoutInterceptorChain;
 import dev.fanout.internal.runtime.ContextCalls;
 import dev.fanout.internal.topology.LazyGenerationProjection;
 import dev.fanout.spi.internal.BatchMethod;
-import java.io.Flushable;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -106,26 +105,14 @@ public final class DeliveryInterceptorDecorator {
         return new TransactionalProjection<>() {
             @Override
             public Outcome apply(Event event, T tx) throws Exception {
-                return fanoutInterceptorChain.deliver(
-                        call(List.of(event)),
-                        () -> {
-                            Outcome outcome = target.apply(event, tx);
-                            // The flush runs application code, such as JPA's auditing, which needs the event's scopes.
-                            if (outcome != null && outcome.acknowledged() && tx instanceof Flushable buffered) {
-                                buffered.flush();
-                            }
-                            return outcome;
-                        },
-                        List::of);
+                return fanoutInterceptorChain.deliver(call(List.of(event)), () -> target.apply(event, tx), List::of);
             }
 
             @Override
             public List<Outcome> apply(List<Event> batch, T tx) throws Exception {
-                // The default loop does not get the transaction, which it would flush a second time.
-                TransactionalProjection<String> loop = (event, unused) -> apply(event, tx);
                 return takesBatches(target, true)
                         ? fanoutInterceptorChain.deliver(call(batch), () -> target.apply(batch, tx), List::copyOf)
-                        : loop.apply(batch, "");
+                        : TransactionalProjection.super.apply(batch, tx);
             }
         };
     }

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.MDC;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ApplicationContext;
@@ -72,11 +73,27 @@ class CallerContextTest {
         /** Looks at the thread after all other interceptors have closed their scopes. */
         @Bean
         @Order(Ordered.HIGHEST_PRECEDENCE)
-        FanoutCustomizer outermost() {
+        FanoutCustomizer outermost(ObjectProvider<EntityManager> entities) {
             return builder -> builder.interceptor(new FanoutInterceptor() {
                 @Override
                 public Scope beforeDelivery(Delivery delivery) {
-                    return () -> note("afterwards", current());
+                    AuditedOrder own = new AuditedOrder();
+                    boolean persists = delivery.child().equals("shared");
+                    if (persists) {
+                        own.number = -1
+                                - delivery.events()
+                                        .get(0)
+                                        .payload()
+                                        .as(Placed.class)
+                                        .number();
+                        entities.getObject().persist(own);
+                    }
+                    return () -> {
+                        note("afterwards", current());
+                        note(
+                                "managed",
+                                String.valueOf(!persists || entities.getObject().contains(own)));
+                    };
                 }
             });
         }
@@ -184,6 +201,7 @@ class CallerContextTest {
 
     private static void assertHandlersSaw(Set<String> expected) {
         assertThat(seen.get("afterwards")).containsExactly(EMPTY);
+        assertThat(seen.get("managed")).containsExactly("true");
         assertThat(seen.get("unlisted")).containsExactly("null");
         for (String where : List.of("plain", "shared", "own", "flush")) {
             assertThat(seen.get(where)).as(where).isEqualTo(expected);

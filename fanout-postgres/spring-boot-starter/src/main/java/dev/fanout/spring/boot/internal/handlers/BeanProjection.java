@@ -13,6 +13,7 @@ import dev.fanout.spi.ProjectionAdapter;
 import dev.fanout.spi.internal.BatchMethod;
 import dev.fanout.spi.internal.engine.ManagedStore;
 import dev.fanout.spring.boot.internal.handlers.HandlerMethod.Role;
+import dev.fanout.spring.boot.internal.transaction.SpringDeliveryInterceptor;
 import java.lang.reflect.Modifier;
 import java.sql.Connection;
 import java.time.Duration;
@@ -85,7 +86,7 @@ sealed class BeanProjection
 
     @Override
     public final Outcome apply(Event event, Connection tx) throws Exception {
-        return target().apply(event, tx);
+        return SpringDeliveryInterceptor.flushAfter(event, target().apply(event, tx));
     }
 
     @Override

@@ -14,6 +14,7 @@ import dev.fanout.spi.ProjectionAdapter;
 import dev.fanout.spi.internal.engine.SerialProjection;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.internal.transaction.JoiningAttributeSource;
+import dev.fanout.spring.boot.internal.transaction.SpringDeliveryInterceptor;
 import java.sql.Connection;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -259,7 +260,7 @@ final class NamedHandler
 
     @Override
     public Outcome apply(Event event, Connection tx) throws Exception {
-        return handle(event, tx);
+        return SpringDeliveryInterceptor.flushAfter(event, handle(event, tx));
     }
 
     private Outcome handle(Event event, @Nullable Connection tx) throws Exception {

@@ -22,6 +22,9 @@ interface ConnectionBinder {
         /** Called after each event of a batch. */
         default void afterEvent() {}
 
+        /** Writes buffered changes, and keeps the entities managed. */
+        default void flush() {}
+
         @Override
         void close();
     }

@@ -80,6 +80,11 @@ record HibernateBinder(JpaTransactionManager manager) implements ConnectionBinde
             }
         }
 
+        @Override
+        public void flush() {
+            session.flush();
+        }
+
         private boolean mayUseEntities(TransactionSynchronization callback) {
             return !initialCallbacks.contains(callback)
                     && !callback.getClass().getName().startsWith("org.springframework.jdbc.");

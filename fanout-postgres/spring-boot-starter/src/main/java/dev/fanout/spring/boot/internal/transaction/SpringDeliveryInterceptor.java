@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.transaction;
 
+import dev.fanout.Event;
+import dev.fanout.Outcome;
 import dev.fanout.postgres.DeliveryInterceptor;
 import java.sql.Connection;
 import java.util.List;
@@ -24,6 +26,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * flush and caches therefore behave as in any {@code @Transactional} method. The manager's commit writes the checkpoint.
  */
 public final class SpringDeliveryInterceptor implements DeliveryInterceptor {
+
+    private static final ThreadLocal<Runnable> FLUSH = new ThreadLocal<>();
 
     private final ListableBeanFactory beans;
     private final DataSource dataSource;
@@ -64,6 +68,10 @@ public final class SpringDeliveryInterceptor implements DeliveryInterceptor {
             try {
                 requireAdopted(managed, connection, status);
                 binding.afterBegin();
+                FLUSH.set(() -> {
+                    refuseRollbackOnly(status);
+                    binding.flush();
+                });
                 work.run(() -> {
                     refuseRollbackOnly(status);
                     binding.afterEvent();
@@ -73,9 +81,26 @@ public final class SpringDeliveryInterceptor implements DeliveryInterceptor {
             } catch (Throwable e) {
                 manager.rollback(status);
                 throw e;
+            } finally {
+                FLUSH.remove();
             }
             manager.commit(status);
         }
+    }
+
+    /**
+     * Flushes the thread's delivery after a successful call, and returns the outcome. JPA's auditing needs the context from
+     * the event's headers, which ends before the flush between events.
+     */
+    public static Outcome flushAfter(Event event, Outcome outcome) {
+        Runnable flush = FLUSH.get();
+        if (flush != null
+                && outcome != null
+                && outcome.acknowledged()
+                && !event.headers().isEmpty()) {
+            flush.run();
+        }
+        return outcome;
     }
 
     /** If the manager's data source only routes to fanout's, a {@code JdbcTemplate} on fanout's must join too. */
