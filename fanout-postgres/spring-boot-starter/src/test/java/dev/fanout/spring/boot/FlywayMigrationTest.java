@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.spring.boot.autoconfigure.FanoutAutoConfiguration;
+import dev.fanout.spring.boot.autoconfigure.FanoutDocumentsAutoConfiguration;
 import dev.fanout.spring.boot.autoconfigure.FanoutFlywayAutoConfiguration;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -90,6 +91,26 @@ class FlywayMigrationTest {
     }
 
     @Test
+    void the_role_that_flyways_init_sql_sets_owns_the_trigger_functions() throws IOException {
+        database.execute(
+                database.text("select format('grant create on database %I to flyway_shop', current_database())"));
+        Files.writeString(migrations.resolve("V2__product.sql"), """
+                create table product (id int primary key, name text);
+                create view product_document as select id, name from product;""");
+        withFlyway()
+                .withConfiguration(AutoConfigurations.of(FanoutDocumentsAutoConfiguration.class))
+                .withPropertyValues(
+                        "spring.flyway.init-sqls=set role flyway_shop",
+                        "fanout.documents.product.view=shop.product_document",
+                        "fanout.documents.product.install-triggers=true")
+                .run(context -> assertThat(context).hasNotFailed());
+
+        assertThat(database.text("""
+                select distinct proowner::regrole::text from pg_proc p join pg_trigger on tgfoid = p.oid
+                where tgrelid = 'shop.product'::regclass""")).isEqualTo("flyway_shop");
+    }
+
+    @Test
     void the_migrations_also_run_while_fanout_is_disabled() {
         withFlyway().withPropertyValues("fanout.enabled=false").run(context -> {
             assertThat(context).hasNotFailed().doesNotHaveBean(Fanout.class);
@@ -163,6 +184,7 @@ class FlywayMigrationTest {
                             properties.getProperty("spring.flyway.user"),
                             properties.getProperty("spring.flyway.password"))
                     .schemas("shop")
+                    .initSql(properties.getProperty("spring.flyway.init-sqls"))
                     .locations(properties.getProperty("spring.flyway.locations"))
                     .callbacks(callbacks.getObject())
                     .load();

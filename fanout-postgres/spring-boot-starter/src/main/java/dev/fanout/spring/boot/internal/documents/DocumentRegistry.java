@@ -13,6 +13,8 @@ import dev.fanout.spring.boot.internal.transaction.HibernateTenancy;
 import dev.fanout.spring.boot.internal.transaction.HibernateWarnings;
 import jakarta.persistence.EntityManagerFactory;
 import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -28,6 +30,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -201,7 +204,28 @@ public final class DocumentRegistry implements FanoutCustomizer, SmartInitializi
 
         static @Nullable DataSource dataSource(ListableBeanFactory beans) {
             Flyway flyway = beans.getBeanProvider(Flyway.class).getIfUnique();
-            return flyway == null ? null : flyway.getConfiguration().getDataSource();
+            DataSource source =
+                    flyway == null ? null : flyway.getConfiguration().getDataSource();
+            String initSql = flyway == null ? null : flyway.getConfiguration().getInitSql();
+            // The init SQL may set Flyway's role, which MUST NOT stay on a connection of the application's pool.
+            if (source == null
+                    || initSql == null
+                    || source.equals(beans.getBeanProvider(DataSource.class).getIfUnique())) {
+                return source;
+            }
+            return new DelegatingDataSource(source) {
+                @Override
+                public Connection getConnection() throws SQLException {
+                    Connection connection = super.getConnection();
+                    try (Statement statement = connection.createStatement()) {
+                        statement.execute(initSql);
+                        return connection;
+                    } catch (SQLException failure) {
+                        connection.close();
+                        throw failure;
+                    }
+                }
+            };
         }
     }
 
