@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.Mockito.mock;
 
+import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
@@ -206,6 +207,28 @@ class SinkPropertiesTest {
                             .withUserConfiguration(LateClient.class),
                     "null /late/");
         }
+    }
+
+    @Test
+    void sinks_wait_together_for_a_server_that_does_not_answer() {
+        int sinks = 8;
+        List<Long> arrivals = new CopyOnWriteArrayList<>();
+        List<HttpExchange> unanswered = new ArrayList<>();
+        plain.createContext("/silent", exchange -> {
+            arrivals.add(System.nanoTime());
+            unanswered.add(exchange);
+            while (arrivals.size() >= sinks && !unanswered.isEmpty()) {
+                unanswered.remove(0).close();
+            }
+        });
+        ApplicationContextRunner application = bare.withPropertyValues("spring.elasticsearch.path-prefix=silent");
+        for (int i = 0; i < sinks; i++) {
+            application = application.withPropertyValues("fanout.opensearch.s" + i + ".stream=orders");
+        }
+        application.run(context -> assertThat(context).hasNotFailed());
+
+        // One after the other, the last sink would ask after 35 seconds.
+        assertThat(Duration.ofNanos(arrivals.get(sinks - 1) - arrivals.get(0))).isLessThan(Duration.ofSeconds(30));
     }
 
     static class LateClient {

@@ -4,9 +4,12 @@ package dev.fanout.spring.boot.internal.sinks;
 import dev.fanout.FanoutException;
 import dev.fanout.spi.internal.engine.ManagedStore;
 import dev.fanout.spring.boot.internal.FanoutProperties;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -70,20 +73,34 @@ public final class EarlyMappingUpdate implements InstantiationAwareBeanPostProce
             return;
         }
         Class<?> type = ClassUtils.resolveClassName(SINK, beans.getBeanClassLoader());
-        configured.get().stream().filter(sink -> sink.type() == type).forEach(sink -> update(sink::instance));
+        List<CompletableFuture<?>> running = new ArrayList<>();
+        configured.get().stream().filter(sink -> sink.type() == type).forEach(sink -> start(sink::instance, running));
         for (String name : beans.getBeanNamesForType(type, false, false)) {
-            update(() -> beans.getBean(name));
+            start(() -> beans.getBean(name), running);
         }
+        // The limit prevents a deadlock if the application's client asks for a bean that this thread is creating.
+        running.forEach(
+                update -> update.completeOnTimeout(null, 1, TimeUnit.MINUTES).join());
     }
 
-    private void update(Supplier<Object> sink) {
+    /** Gives each sink a thread, so that the waits for an unresponsive server do not add up. */
+    private void start(Supplier<Object> sink, List<CompletableFuture<?>> running) {
         try {
             ManagedStore store = ManagedStore.of(sink.get()).orElse(null);
             if (store != null && updated.add(store)) {
-                store.addFields();
+                running.add(CompletableFuture.runAsync(
+                        () -> addFields(store), task -> new Thread(task, "fanout-mapping").start()));
             }
         } catch (BeansException | FanoutException notYet) {
             // The sink needs the database, or has a fault that its ordinary creation reports.
+        }
+    }
+
+    private static void addFields(ManagedStore store) {
+        try {
+            store.addFields();
+        } catch (BeansException | FanoutException notYet) {
+            // The sink's child adds the fields, or reports the fault.
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
