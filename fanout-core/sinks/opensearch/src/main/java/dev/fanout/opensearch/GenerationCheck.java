@@ -64,9 +64,11 @@ record GenerationCheck(RestApi api, Indexes indexes, boolean rebuildsOnChange) {
                 : !installations.get(0).equals(indexes.installation.get());
     }
 
-    /** Shards that shared the previous generation each fill the next one. */
+    /** Shards or children that shared the previous generation each fill the next one. */
     private boolean isFromPeer(IndexMeta meta) {
-        return !meta.text(IndexMeta.CREATOR).equals(indexes.creator())
+        boolean isFromSibling =
+                !isFromOther(meta) && !List.of("", indexes.child).contains(meta.text(IndexMeta.CHILD));
+        return (isFromSibling || !meta.text(IndexMeta.CREATOR).equals(indexes.creator()))
                 && meta.list(IndexMeta.PEERS).contains(indexes.installation.get());
     }
 }

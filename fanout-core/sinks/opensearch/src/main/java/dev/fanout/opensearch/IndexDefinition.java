@@ -203,7 +203,9 @@ final class IndexDefinition {
         }
         boolean hasOwnList = settings.containsKey(DefaultFields.SETTING)
                 && !String.valueOf(settings.get(DefaultFields.SETTING)).contains(DefaultFields.MARKER);
-        JsonObject created = hasOwnList || fields.size() > MAX_FIELDS_WITH_SUBFIELDS
+        boolean hasLowerLimit =
+                String.valueOf(settings.get("index.mapping.total_fields.limit")).matches("\"?\\d{1,3}\"?");
+        JsonObject created = hasOwnList || hasLowerLimit || fields.size() > MAX_FIELDS_WITH_SUBFIELDS
                 ? mapping
                 : DefaultFields.withSubfields(mapping);
         return api.createIndex(

@@ -23,6 +23,9 @@ record IndexMeta(JsonObject all) {
     /** The installation of each database that has written to the index, the creator's first. */
     static final String INSTALLATIONS = "fanout_installations";
 
+    /** The child that created the index. */
+    static final String CHILD = "fanout_child";
+
     /** The installations that wrote to the previous generation, such as shards. */
     static final String PEERS = "fanout_peers";
 

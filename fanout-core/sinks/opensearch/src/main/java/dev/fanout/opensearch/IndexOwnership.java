@@ -56,6 +56,7 @@ final class IndexOwnership extends ManagedStore {
     @Override
     public void bind(Child child) {
         this.child = child;
+        indexes.child = child.name();
         // A test's entry also changes with each reset.
         indexes.installation = () -> child.database().isEmpty()
                 ? ""

@@ -48,6 +48,9 @@ sealed class Indexes permits ExistingIndex {
     /** Supplies this sink's entry in {@link IndexMeta#INSTALLATIONS}, which is empty without a database. */
     volatile Supplier<String> installation = () -> "";
 
+    /** The name of the sink's child. Empty until an engine has bound the sink. */
+    volatile String child = "";
+
     /** Whether this sink has created the first index of its name. */
     volatile boolean createdFirst;
 
@@ -315,6 +318,7 @@ sealed class Indexes permits ExistingIndex {
         IndexMeta previous =
                 IndexMeta.of(object(api.send("GET", "/" + index(active), null).body(), index(active)));
         return new IndexMeta(records())
+                .with(IndexMeta.CHILD, child)
                 .append(IndexMeta.PEERS, previous.list(IndexMeta.INSTALLATIONS))
                 .append(IndexMeta.REPLACED, previous.list(IndexMeta.REPLACED))
                 .append(IndexMeta.REPLACED, previous.list(IndexMeta.APPLIED))

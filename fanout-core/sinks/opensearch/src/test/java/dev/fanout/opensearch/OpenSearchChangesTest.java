@@ -35,6 +35,7 @@ class OpenSearchChangesTest {
     private final List<String> requests = new ArrayList<>();
     private boolean refusesRebuilds;
     private String installation = "first";
+    private String child = "products";
 
     TestServer server() {
         return TestServer.running();
@@ -161,6 +162,28 @@ class OpenSearchChangesTest {
             assertThat(problems(old)).isEmpty();
         }
         assertThat(requests).containsExactly("requeue", "requeue");
+    }
+
+    @Test
+    void a_mapping_that_fits_its_own_field_limit_is_created() throws Exception {
+        OpenSearchSink sink = server.sink(name)
+                .settings("{\"mapping.total_fields.limit\": 8}")
+                .build();
+        apply(sink, PUMP, 1);
+        assertThat(server.search(name)).containsOnlyKeys(PUMP);
+    }
+
+    @Test
+    void a_second_child_of_an_index_follows_the_first_into_its_generation() throws Exception {
+        OpenSearchSink first = bound(server.sink(name), "production");
+        child = "articles";
+        OpenSearchSink second = bound(server.sink(name), "production");
+        problems(first);
+        first.open(1);
+        first.activate(1);
+        assertThat(managed(second).unknownGeneration()).isEmpty();
+        assertThat(managed(second).switchRefusal(1)).isEmpty();
+        assertThat(managed(first).switchRefusal(1)).isPresent();
     }
 
     @Test
@@ -392,6 +415,11 @@ class OpenSearchChangesTest {
         OpenSearchSink sink = builder.build();
         String installed = installation;
         managed(sink).bind(new ManagedStore.Child() {
+            @Override
+            public String name() {
+                return child;
+            }
+
             @Override
             public String database() {
                 return database;

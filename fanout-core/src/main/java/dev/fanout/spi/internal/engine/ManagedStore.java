@@ -21,6 +21,11 @@ public abstract class ManagedStore {
     /** The child that writes to the store. */
     public interface Child {
 
+        /** Distinguishes the children of one database that write to the same store. */
+        default String name() {
+            return "";
+        }
+
         /** Identifies the child's database and schema, also across a failover. Empty for a store in memory. */
         String database();
 
