@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.internal;
 
+import dev.fanout.Children;
 import dev.fanout.Fanout;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.State;
@@ -48,6 +49,10 @@ public final class SearchIndexes {
         }
         forEach(fanout, (child, store) -> {
             ((TestResets) fanout.rebuilds()).recoverIfEmptied();
+            if (fanout.children().list().stream()
+                    .anyMatch(each -> each.name().equals(child) && each.state() == Children.State.PAUSED)) {
+                return; // a paused child cannot be rebuilt
+            }
             State state = fanout.rebuilds().latest(child).map(Rebuild::state).orElse(State.DONE);
             if (state == State.EMPTYING || store.checkStaleInTest()) {
                 pending.add("the index of child '" + child + "' is left from another test, and waits for its rebuild");

@@ -26,6 +26,7 @@ import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
+import dev.fanout.testkit.internal.SearchIndexes;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -453,6 +454,17 @@ class OpenSearchEngineTest {
         await().atMost(LIMIT)
                 .untilAsserted(
                         () -> assertThat(server.ok("GET", "/" + name, null)).containsOnlyKeys(name + ".g1"));
+    }
+
+    @Test
+    void a_test_does_not_wait_for_the_rebuild_of_a_paused_child() throws Exception {
+        start(server.sink(name));
+        deliver(rename(PUMP, "pump"));
+        fanout.children().pause(CHILD);
+        server.deleteIndexes();
+        SearchIndexes.forEach(fanout, (child, store) -> store.beginTest());
+
+        assertThat(SearchIndexes.rebuildStale(fanout)).isEmpty();
     }
 
     @Test
