@@ -55,7 +55,9 @@ public final class SearchIndexes {
             }
             State state = fanout.rebuilds().latest(child).map(Rebuild::state).orElse(State.DONE);
             if (state == State.EMPTYING || store.checkStaleInTest()) {
-                pending.add("the index of child '" + child + "' is left from another test, and waits for its rebuild");
+                pending.add(
+                        "the index of child '" + child
+                                + "' waits for its rebuild for this test. If that takes long, check that the search server answers");
                 try {
                     if (state.isOver()) {
                         fanout.rebuilds().start(child, Option.INCOMPLETE);

@@ -198,7 +198,11 @@ final class IndexOwnership extends ManagedStore {
                 indexes.mappingCheck().addFields();
             }
         } catch (OutageException outage) {
-            LOG.debug("index={} gets new fields when this node takes over its child", name, outage);
+            LOG.warn(
+                    "index={} was not checked for new fields: {}. If this release adds one, an older node may write it first,"
+                            + " with a guessed type. Check the status for mapping_changed after the rollout",
+                    name,
+                    outage.getMessage());
         }
     }
 
