@@ -2,6 +2,7 @@
 package dev.fanout.jdbc.internal;
 
 import dev.fanout.EntityRef;
+import dev.fanout.spi.Appends;
 import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -25,6 +26,13 @@ public final class ThreadTransaction implements AutoCloseable {
          * @param tx the transaction that needs the locks, or null if it has not begun
          */
         void check(@Nullable Connection tx, List<EntityRef> entities);
+    }
+
+    /** A store's extension that runs a transaction for a thread which may already hold a connection of the pool. */
+    public interface Independent {
+
+        /** Runs the work, and commits it unless it throws. */
+        <R> R run(Appends.Work<Connection, R> work) throws Exception;
     }
 
     private static final ThreadLocal<List<ThreadTransaction>> OPEN = ThreadLocal.withInitial(ArrayList::new);

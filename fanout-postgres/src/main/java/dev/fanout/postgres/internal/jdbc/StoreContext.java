@@ -69,6 +69,7 @@ public final class StoreContext {
         this.databaseGuard = new DatabaseGuard(statements, connectionRunner);
         this.selfDeadlockGuard = new SelfDeadlockGuard(statements, databaseGuard);
         extensions.register(ThreadTransaction.LockCheck.class, selfDeadlockGuard);
+        extensions.register(ThreadTransaction.Independent.class, new OverflowTransactions(this, pool));
         this.requiredVersion = new RequiredVersion(this, pool, connectionRunner);
     }
 

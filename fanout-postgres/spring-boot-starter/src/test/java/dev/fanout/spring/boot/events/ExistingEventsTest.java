@@ -2,6 +2,7 @@
 package dev.fanout.spring.boot.events;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -18,9 +19,15 @@ import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.time.Duration;
 import java.time.LocalDate;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -257,6 +264,26 @@ class ExistingEventsTest {
 
         assertThat(stored("committed")).isEqualTo(3);
         assertThat(stored("rolled back")).isZero();
+    }
+
+    @Test
+    void the_fallback_needs_no_second_connection_from_a_full_pool() throws Exception {
+        CyclicBarrier allConnected = new CyclicBarrier(10);
+        Callable<Object> request = () -> readOnly().execute(status -> {
+            assertThatNoException().isThrownBy(() -> allConnected.await(1, TimeUnit.MINUTES));
+            context.publishEvent(new Viewed("crowded"));
+            return status;
+        });
+        ExecutorService threads = Executors.newCachedThreadPool();
+        try {
+            for (var result : threads.invokeAll(Collections.nCopies(10, request))) {
+                result.get();
+            }
+        } finally {
+            threads.shutdown();
+        }
+
+        assertThat(stored("crowded")).isEqualTo(10);
     }
 
     @Test

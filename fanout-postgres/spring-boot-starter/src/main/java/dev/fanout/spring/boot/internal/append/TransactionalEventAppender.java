@@ -77,9 +77,14 @@ public final class TransactionalEventAppender implements EventAppender {
             return write(flushedTransaction(batch), batch);
         }
         try {
-            // A transaction of Spring's manager would also flush the changes in an EntityManager that is open in the
-            // view.
-            return fanout.get().inTransaction(connection -> fanout.get().append(connection, batch));
+            // Spring's manager would also flush the changes in an EntityManager that is open in the view.
+            Fanout<Connection> engine = fanout.get();
+            var independent = ((DirectAppends<?>) engine.rebuilds()).extension(ThreadTransaction.Independent.class);
+            List<Appended> appended = independent.isPresent()
+                    ? independent.get().run(connection -> engine.append(connection, batch))
+                    : engine.inTransaction(connection -> engine.append(connection, batch));
+            engine.committed();
+            return appended;
         } catch (FanoutException e) {
             throw AppendExceptions.translate(e);
         } catch (RuntimeException e) {
