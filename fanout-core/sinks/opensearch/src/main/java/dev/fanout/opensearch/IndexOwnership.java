@@ -273,6 +273,18 @@ final class IndexOwnership extends ManagedStore {
         }
     }
 
+    @Override
+    public synchronized void renewForTest() throws InterruptedException {
+        try {
+            if (isTest() && testRefusal().isEmpty() && (active == Indexes.NONE || isStaleInTest())) {
+                indexes.startOver();
+                claim();
+            }
+        } catch (OutageException outage) {
+            // A test that never searches may run without a server.
+        }
+    }
+
     boolean isStaleInTest() {
         return isTest()
                 && isFromTest

@@ -85,6 +85,9 @@ public abstract class ManagedStore {
      */
     public abstract boolean checkStaleInTest() throws InterruptedException;
 
+    /** Replaces a test's missing or stale store before the child's first delivery, so that it needs no rebuild. */
+    public abstract void renewForTest() throws InterruptedException;
+
     /** Makes the acknowledged writes visible to searches. */
     public abstract void refresh() throws InterruptedException;
 

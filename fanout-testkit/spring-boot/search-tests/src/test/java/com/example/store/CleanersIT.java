@@ -15,6 +15,7 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.data.elasticsearch.core.ElasticsearchOperations;
 import org.springframework.data.elasticsearch.core.mapping.IndexCoordinates;
+import org.springframework.data.elasticsearch.core.query.IndexQueryBuilder;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.test.annotation.DirtiesContext;
 
@@ -76,6 +77,20 @@ class CleanersIT {
         assertThat(products.findByName("cup"))
                 .map(Store.Product::id)
                 .containsExactlyInAnyOrderElementsOf(jdbc.queryForList("select id from product", Long.class));
+    }
+
+    @Test
+    void keeps_a_fixture_that_it_has_indexed_itself(@Autowired ElasticsearchOperations search) {
+        search.index(
+                new IndexQueryBuilder()
+                        .withId("50")
+                        .withSource("{\"id\": 50, \"name\": \"Mug\"}")
+                        .build(),
+                IndexCoordinates.of("it-products"));
+        jdbc.update("insert into product values (51, 'Mug')");
+        fanout.awaitCaughtUp();
+        assertThat(products.findByName("mug")).map(Store.Product::id).containsExactlyInAnyOrder(50L, 51L);
+        assertThat(products.findByName("cup")).isEmpty();
     }
 
     @AutoConfigureFanout

@@ -226,6 +226,7 @@ class StoreTest {
                     mappingWithColour("simple").replaceFirst(".*?=", ""));
             assertPassed(run(CleanersIT.class, "finds_the_tables_rows_with_a_new_analyzer"), 1);
             assertPassed(run(CleanersIT.NewDatabase.class, "finds_the_tables_rows_with_a_new_analyzer"), 1);
+            assertPassed(run(CleanersIT.NewDatabase.class, "keeps_a_fixture_that_it_has_indexed_itself"), 1);
         } finally {
             System.setProperties(before);
         }

@@ -41,7 +41,7 @@ record TestIndexes(ApplicationContext context) implements SmartInitializingSingl
         }
         for (Fanout<?> fanout : context.getBeansOfType(Fanout.class).values()) {
             try {
-                SearchIndexes.forEach(fanout, (child, store) -> begin(store));
+                SearchIndexes.forEach(fanout, (child, store) -> begin(fanout, child, store));
             } catch (FanoutException notOpen) {
                 // An application may start without its database. A reset marks the index later.
                 if (hasNewDatabase()) {
@@ -59,7 +59,7 @@ record TestIndexes(ApplicationContext context) implements SmartInitializingSingl
         return context.getEnvironment().getProperty("fanout.append-only", Boolean.class, false);
     }
 
-    private void begin(ManagedStore store) throws InterruptedException {
+    private void begin(Fanout<?> fanout, String child, ManagedStore store) throws InterruptedException {
         if (hasNewDatabase()) {
             Optional<String> refusal = store.beginTest();
             if (refusal.isPresent() && !isAppendOnly()) {
@@ -68,8 +68,23 @@ record TestIndexes(ApplicationContext context) implements SmartInitializingSingl
         } else {
             store.beginTestIfUnused();
         }
-        if (!isAppendOnly()) {
-            store.checkStaleInTest(); // or the child would create a missing index without the earlier documents
+        if (isAppendOnly()) {
+            return;
         }
+        if (hasDelivered(fanout, child)) {
+            store.checkStaleInTest(); // or the child would create a missing index without the earlier documents
+        } else {
+            store.renewForTest(); // a later rebuild would remove the fixtures that a test has indexed itself
+        }
+    }
+
+    private static boolean hasDelivered(Fanout<?> fanout, String child) {
+        return fanout.rebuilds()
+                        .latest(child)
+                        .filter(last -> last.examined() > 0)
+                        .isPresent()
+                || fanout.status().children().stream()
+                        .anyMatch(partition ->
+                                partition.child().equals(child) && partition.applied() + partition.gated() > 0);
     }
 }
