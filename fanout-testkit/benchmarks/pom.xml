@@ -69,6 +69,7 @@
       <properties>
         <bench.form>quick</bench.form>
         <bench.only>all</bench.only>
+        <bench.audit>pass,latency</bench.audit>
         <bench.audit.sizes/>
         <bench.baseline/>
         <bench.consumers.counts/>
@@ -113,6 +114,7 @@
                 <argument>-Dorg.slf4j.simpleLogger.log.org.springframework.aop.interceptor=off</argument>
                 <argument>-Dorg.slf4j.simpleLogger.log.org.axonframework.eventhandling=error</argument>
                 <argument>-Dbench.peers=${bench.peers}</argument>
+                <argument>-Dbench.audit=${bench.audit}</argument>
                 <argument>-Dbench.audit.sizes=${bench.audit.sizes}</argument>
                 <argument>-Dbench.baseline=${bench.baseline}</argument>
                 <argument>-Dbench.consumers.counts=${bench.consumers.counts}</argument>
