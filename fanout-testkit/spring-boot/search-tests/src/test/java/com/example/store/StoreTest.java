@@ -233,6 +233,13 @@ class StoreTest {
     }
 
     @Test
+    void a_cached_context_gets_its_documents_back_after_another_has_replaced_the_index() {
+        assertPassed(run(CachedContextIT.class, "finds_a_new_row"), 1);
+        assertPassed(run(ProductsIT.class, "finds_a_red_cup"), 1);
+        assertPassed(run(CachedContextIT.class, "finds_the_earlier_row_and_keeps_a_fixture"), 1);
+    }
+
+    @Test
     void searches_survive_the_applications_tests_a_new_field_and_a_new_analyzer() throws Exception {
         ScheduledExecutorService reader = Executors.newSingleThreadScheduledExecutor();
         try (TestDatabase database = postgres.createDatabase();

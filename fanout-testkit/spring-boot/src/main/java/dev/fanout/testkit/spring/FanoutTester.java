@@ -22,7 +22,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** Waits for deliveries in a test, and resets fanout between tests. It is a bean in every test context. */
 public final class FanoutTester {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration POLL = Duration.ofMillis(20);
 
     private final ApplicationContext context;
@@ -144,7 +144,7 @@ public final class FanoutTester {
         return awaitCaughtUp();
     }
 
-    private static <T> T await(String failure, Duration timeout, Supplier<T> read, Function<T, List<String>> backlog) {
+    static <T> T await(String failure, Duration timeout, Supplier<T> read, Function<T, List<String>> backlog) {
         if (TransactionSynchronizationManager.isActualTransactionActive()) {
             throw new IllegalStateException("the test is in a transaction, and fanout delivers only committed events:"
                     + " remove @Transactional from the test, or commit with TestTransaction before waiting");

@@ -12,7 +12,7 @@ import org.springframework.test.context.support.AbstractTestExecutionListener;
 import org.springframework.test.context.support.DependencyInjectionTestExecutionListener;
 
 /**
- * Keeps one test's events from affecting the next. It clears the recorder, and discards a context with unfinished deliveries: the
+ * Keeps one test's events from affecting the next. It clears the recorder, restores search indexes, and discards a context with unfinished deliveries: the
  * engine retries a lone failing event for a long time, and a parked entity holds back its later events.
  */
 final class IsolationListener extends AbstractTestExecutionListener {
@@ -26,7 +26,13 @@ final class IsolationListener extends AbstractTestExecutionListener {
     }
 
     @Override
+    public void beforeTestClass(TestContext test) {
+        restoreIndexes(test);
+    }
+
+    @Override
     public void beforeTestMethod(TestContext test) {
+        restoreIndexes(test);
         if (test.hasApplicationContext()) {
             test.getApplicationContext()
                     .getBeansOfType(RecordingEventAppender.class, false, false)
@@ -48,6 +54,15 @@ final class IsolationListener extends AbstractTestExecutionListener {
                     remaining);
             test.markApplicationContextDirty(HierarchyMode.EXHAUSTIVE);
             test.setAttribute(DependencyInjectionTestExecutionListener.REINJECT_DEPENDENCIES_ATTRIBUTE, true);
+        }
+    }
+
+    private static void restoreIndexes(TestContext test) {
+        if (test.hasApplicationContext()) {
+            test.getApplicationContext()
+                    .getBeansOfType(TestIndexes.class, false, false)
+                    .values()
+                    .forEach(TestIndexes::restore);
         }
     }
 

@@ -6,16 +6,36 @@ import dev.fanout.FanoutException;
 import dev.fanout.StartRefusedException;
 import dev.fanout.spi.internal.engine.ManagedStore;
 import dev.fanout.testkit.internal.SearchIndexes;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.EnumerablePropertySource;
 
 /** Marks the search indexes that a test context creates, and keeps a test with a new database away from the application's. */
-record TestIndexes(ApplicationContext context) implements SmartInitializingSingleton {
+final class TestIndexes implements SmartInitializingSingleton {
+
+    private static final Logger LOG = LoggerFactory.getLogger(TestIndexes.class);
+
+    /** Belongs to the last context with an index that has started or run a test. */
+    private static final AtomicReference<@Nullable TestIndexes> LAST_USED = new AtomicReference<>();
+
+    private final ApplicationContext context;
+    private final Set<Fanout<?>> engines = new HashSet<>();
+
+    TestIndexes(ApplicationContext context) {
+        this.context = context;
+    }
 
     /** Returns the index names that use a random value, which would otherwise differ at each read. */
     static Map<String, Object> randomNames(ConfigurableEnvironment environment) {
@@ -51,6 +71,39 @@ record TestIndexes(ApplicationContext context) implements SmartInitializingSingl
         }
     }
 
+    /** Rebuilds an index that another context has replaced while this one was cached. */
+    void restore() {
+        if (engines.isEmpty() || equals(LAST_USED.getAndSet(this))) {
+            return;
+        }
+        for (Fanout<?> fanout : engines) {
+            try {
+                if (!SearchIndexes.rebuildStale(fanout).isEmpty()) {
+                    FanoutTester.await(
+                            "the rebuild has not ended",
+                            FanoutTester.TIMEOUT,
+                            () -> rebuilding(fanout),
+                            pending -> pending);
+                    SearchIndexes.refresh(fanout);
+                }
+            } catch (RuntimeException | AssertionError failure) {
+                // A test that never searches must still run.
+                LOG.warn("the tests' index may lack this context's documents until awaitCaughtUp rebuilds it", failure);
+            }
+        }
+    }
+
+    private static List<String> rebuilding(Fanout<?> fanout) {
+        List<String> pending = new ArrayList<>(SearchIndexes.rebuildStale(fanout));
+        SearchIndexes.forEach(
+                fanout,
+                (child, store) -> fanout.rebuilds()
+                        .latest(child)
+                        .filter(last -> !last.state().isOver())
+                        .ifPresent(last -> pending.add(last.toString())));
+        return pending;
+    }
+
     private boolean hasNewDatabase() {
         return context.containsBean("fanoutTestDatabase");
     }
@@ -71,6 +124,8 @@ record TestIndexes(ApplicationContext context) implements SmartInitializingSingl
         if (isAppendOnly()) {
             return;
         }
+        engines.add(fanout);
+        LAST_USED.set(this);
         if (hasDelivered(fanout, child)) {
             store.checkStaleInTest(); // or the child would create a missing index without the earlier documents
         } else {
