@@ -151,6 +151,17 @@ final class RestApi {
 
     Reply send(String method, String path, Map<String, String> query, @Nullable JsonObject json)
             throws InterruptedException {
+        long deadline = deadline();
+        Reply reply = sendOnce(method, path, query, json);
+        while (deadline - System.nanoTime() > 0 && StartingShards.caused(reply, path, this)) {
+            Thread.sleep(StartingShards.RETRY_MILLIS);
+            reply = sendOnce(method, path, query, json);
+        }
+        return reply;
+    }
+
+    private Reply sendOnce(String method, String path, Map<String, String> query, @Nullable JsonObject json)
+            throws InterruptedException {
         Body body = json == null ? null : Body.from(json.toString().getBytes(UTF_8), "application/json");
         return await(
                 new Call(execute(client, Requests.create(method, path, List.of(), query, body)), deadline(), null));
