@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -154,7 +155,7 @@ final class RestApi {
         long deadline = deadline();
         Reply reply = sendOnce(method, path, query, json);
         while (deadline - System.nanoTime() > 0 && StartingShards.caused(reply, path, this)) {
-            Thread.sleep(StartingShards.RETRY_MILLIS);
+            LockSupport.parkNanos(StartingShards.POLL_INTERVAL.toNanos()); // the next request throws if interrupted
             reply = sendOnce(method, path, query, json);
         }
         return reply;

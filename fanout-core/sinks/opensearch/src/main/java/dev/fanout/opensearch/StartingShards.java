@@ -12,7 +12,7 @@ import java.time.Duration;
  */
 final class StartingShards {
 
-    static final long RETRY_MILLIS = 50;
+    static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
     /** In an older index, a missing shard is an outage, and waiting would delay the writes to the other shards. */
     private static final Duration MAX_AGE = Duration.ofSeconds(5);
