@@ -14,8 +14,11 @@ final class StartingShards {
 
     static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
-    /** In an older index, a missing shard is an outage, and waiting would delay the writes to the other shards. */
-    private static final Duration MAX_AGE = Duration.ofSeconds(5);
+    /**
+     * The server lets the creating request wait this long. In an older index, a missing shard is an outage, and waiting
+     * would delay the writes to the other shards.
+     */
+    private static final Duration MAX_AGE = Duration.ofSeconds(30);
 
     private StartingShards() {}
 

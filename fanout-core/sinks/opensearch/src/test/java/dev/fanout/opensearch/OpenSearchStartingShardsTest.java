@@ -10,6 +10,7 @@ import dev.fanout.Event;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -64,6 +65,7 @@ class OpenSearchStartingShardsTest {
     }
 
     @Test
+    @Tag("slow")
     void shards_that_never_start_are_an_outage_and_later_reads_do_not_wait() {
         createUnassigned(name + ".g0");
         AtomicInteger reads = new AtomicInteger();
@@ -96,6 +98,8 @@ class OpenSearchStartingShardsTest {
                     }
                     return result;
                 });
-        return OpenSearchSink.builder(new OpenSearchClient(transport), name).document(Event::payload);
+        return OpenSearchSink.builder(new OpenSearchClient(transport), name)
+                .requestTimeout(Duration.ofMinutes(1))
+                .document(Event::payload);
     }
 }
