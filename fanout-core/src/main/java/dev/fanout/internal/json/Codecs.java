@@ -6,7 +6,6 @@ import dev.fanout.CodecException;
 import dev.fanout.StartRefusedException;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -82,7 +81,7 @@ public final class Codecs {
     /** Decodes the JSON that upcasters have made of {@code original}. */
     public static @Nullable Object decodeUpcast(Codec codec, String original, String json, Type type) {
         OriginalPayload outer = UPCAST.get();
-        UPCAST.set(new OriginalPayload(original, new HashMap<>()));
+        UPCAST.set(new OriginalPayload(original, json));
         try {
             return type instanceof Class<?> plain ? codec.decode(json, plain) : codec.decodeGeneric(json, type);
         } finally {

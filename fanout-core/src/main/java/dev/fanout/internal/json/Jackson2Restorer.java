@@ -117,8 +117,17 @@ final class Jackson2Restorer extends BeanDeserializerModifier implements UnreadP
     }
 
     @Override
-    public List<?> owners(String json, String name) throws IOException {
-        return mapper.get().readTree(json).findParents(name);
+    public Object parse(String json) {
+        try {
+            return mapper.get().readTree(json);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+
+    @Override
+    public List<?> owners(Object node, String name) {
+        return ((JsonNode) node).findParents(name);
     }
 
     @Override

@@ -115,8 +115,13 @@ final class Jackson3Restorer extends ValueDeserializerModifier implements Unread
     }
 
     @Override
-    public List<?> owners(String json, String name) {
-        return mapper.get().readTree(json).findParents(name);
+    public Object parse(String json) {
+        return mapper.get().readTree(json);
+    }
+
+    @Override
+    public List<?> owners(Object node, String name) {
+        return ((JsonNode) node).findParents(name);
     }
 
     @Override

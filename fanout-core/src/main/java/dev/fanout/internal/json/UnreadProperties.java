@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.io.IOException;
 import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
 import java.math.BigDecimal;
 import java.time.temporal.Temporal;
 import java.util.ArrayList;
@@ -30,8 +31,9 @@ import org.slf4j.LoggerFactory;
  * Jackson 3 skips every final field, and both versions skip those that a builder lacks.
  *
  * <p>If such a property differs from the document, the document is decoded a second time, which reveals a shared instance. In
- * a new object, the field is set unless it is masked. After an upcast, the stored value of a computed field may be stale, so
- * the object is compared with that of the original payload. No argument is invented. Thread-safe.
+ * a new object, the field is set unless it is masked. After an upcast, the stored value of a computed field may be stale. If
+ * the upcast did more than move values, the object is compared with that of the original payload. No argument is invented.
+ * Thread-safe.
  *
  * @param <P> the definition of a property in Jackson 2 or 3
  */
@@ -78,8 +80,10 @@ final class UnreadProperties<P> {
     interface Trees {
         Function<String, ?> write(Object value);
 
+        Object parse(String json);
+
         /** Returns the objects, at any depth, that have a property. */
-        List<?> owners(String json, String name) throws IOException;
+        List<?> owners(Object node, String name);
 
         /** Returns a node as maps, lists and scalars. */
         Object unwrap(Object node);
@@ -93,6 +97,7 @@ final class UnreadProperties<P> {
     private final Trees trees;
     private final Set<String> read;
     private final Set<String> arguments;
+    private final List<String> writtenNames;
     private final Set<Field> varying = ConcurrentHashMap.newKeySet();
     private final Set<String> reported = ConcurrentHashMap.newKeySet();
 
@@ -107,6 +112,7 @@ final class UnreadProperties<P> {
         this.trees = trees;
         this.read = read;
         this.arguments = arguments;
+        this.writtenNames = written.stream().map(Written::name).toList();
         List<Field> fields = type.isRecord() || PayloadClasses.isInner(type) ? List.of() : PayloadClasses.fields(type);
         List<Field> spare = fields.stream()
                 .filter(field -> !field.getDeclaringClass().getName().startsWith("java."))
@@ -210,23 +216,33 @@ final class UnreadProperties<P> {
             Field field, Object value, String name, Map<?, ?> now, UnaryOperator<String> names, Decoder decoder)
             throws IOException, IllegalAccessException {
         OriginalPayload payload = Codecs.beforeUpcast();
-        if (payload == null) {
+        if (payload == null || isIndependent(field, field.get(value))) {
             return true;
         }
-        var owners = payload.owners().get(name);
+        var owners = payload.owners.get(name);
         if (owners == null) {
-            owners = trees.owners(payload.json(), name).stream()
+            owners = trees.owners(trees.parse(payload.json), name).stream()
                     .collect(Collectors.groupingBy(one -> members(one).get(name)));
-            payload.owners().put(name, owners);
+            payload.owners.put(name, owners);
         }
         // An upcaster may move an object, so the property's value identifies the original.
         Object original = owners.getOrDefault(now.get(name), List.of()).stream()
-                .min(Comparator.comparingLong(one -> changes(members(one), now, names)))
+                .min(Comparator.comparingInt(
+                        one -> changes(members(one), now, names).size()))
                 .orElse(null);
-        if (original == null || changes(members(original), now, names) == 0) {
-            return true; // the upcaster has set the value, or has changed no input
+        if (original == null) {
+            return true; // the upcaster has set the value
         }
         Map<?, ?> old = members(original);
+        List<?> changes = changes(old, now, names);
+        if (changes.isEmpty()) {
+            return true;
+        }
+        var difference = payload.difference(json -> plain(trees.unwrap(trees.parse(json)), false));
+        boolean onlyMoved = changes.stream().noneMatch(key -> isNewInput(key, old, now, names, difference));
+        if (onlyMoved && !changes.stream().allMatch(key -> covers(old.get(key), now.get(key)))) {
+            return true; // the class cannot read the original layout
+        }
         Object baseline;
         try {
             boolean complete = arguments.stream().map(names).allMatch(key -> covers(old.get(key), now.get(key)));
@@ -241,11 +257,12 @@ final class UnreadProperties<P> {
         Object first = field.get(value);
         boolean time = isTime(first) && !(first instanceof Long id && id > MAX_EPOCH_MILLIS);
         if (baseline == null) {
-            boolean onlyAdded = now.entrySet().containsAll(old.entrySet());
-            if (time && !onlyAdded && varying.contains(field) && reported.add(name)) {
+            boolean onlyAdded = old.entrySet().stream()
+                    .allMatch(one -> now.entrySet().contains(one) || !difference.removes(one.getValue()));
+            if (time && !onlyMoved && !onlyAdded && varying.contains(field) && reported.add(name)) {
                 LOG.warn("{} keeps its stored time. If it is computed, set '{}' in the upcaster", field, name);
             }
-            return varying.contains(field) || (time && onlyAdded);
+            return onlyMoved || varying.contains(field) || (time && onlyAdded);
         }
         // A time that ignores the changed inputs follows the order of the three decodings.
         return time
@@ -253,10 +270,38 @@ final class UnreadProperties<P> {
                 : varying.contains(field) || !differs(field, value, baseline);
     }
 
-    private long changes(Map<?, ?> old, Map<?, ?> now, UnaryOperator<String> names) {
+    /** A final, immutable value cannot follow from the payload if the constructor that sets it has no parameter. */
+    private boolean isIndependent(Field field, @Nullable Object value) {
+        return Modifier.isFinal(field.getModifiers())
+                && (value == null || value instanceof Comparable || value instanceof Record)
+                && Stream.of(field.getDeclaringClass().getDeclaredConstructors())
+                        .allMatch(constructor -> constructor.getParameterCount() == 0);
+    }
+
+    /** Returns whether the upcast has emptied a changed property that the class may read, or has given it a new value. */
+    private boolean isNewInput(
+            Object key,
+            Map<?, ?> old,
+            Map<?, ?> now,
+            UnaryOperator<String> names,
+            OriginalPayload.Difference difference) {
+        Set<String> inputs = read.stream().map(names).collect(Collectors.toSet());
+        Set<String> outputs = writtenNames.stream().map(names).collect(Collectors.toSet());
+        if (OriginalPayload.scalars(now.get(key)).isEmpty()) {
+            return inputs.contains(key) && difference.removes(old.get(key));
+        }
+        // An upcaster may rename a property and leave the old one, which the class no longer knows.
+        boolean copied = !old.containsKey(key)
+                && old.entrySet().stream()
+                        .filter(one -> !inputs.contains(one.getKey()) && !outputs.contains(one.getKey()))
+                        .anyMatch(one -> one.getValue().equals(now.get(key)));
+        return !copied && (inputs.contains(key) || !outputs.contains(key)) && difference.adds(now.get(key));
+    }
+
+    private List<?> changes(Map<?, ?> old, Map<?, ?> now, UnaryOperator<String> names) {
         return Stream.concat(read.stream().map(names), old.keySet().stream().filter(now::containsKey))
                 .filter(key -> !Objects.equals(old.get(key), now.get(key)))
-                .count();
+                .toList();
     }
 
     /** Returns whether the original has every member, so that Jackson passes no default in place of one. */
@@ -288,6 +333,7 @@ final class UnreadProperties<P> {
             members.forEach((name, member) -> parts.put(name, plain(member, false)));
         } else if (content instanceof Iterable<?> elements) {
             elements.forEach(one -> parts.put(set ? plain(one, false) : parts.size(), plain(one, false)));
+            parts.put(-1, parts.size()); // so that a shorter list has a new value
         } else if (content instanceof Number number && Double.isFinite(number.doubleValue())) {
             return new BigDecimal(number.toString()).stripTrailingZeros();
         } else {
