@@ -805,13 +805,6 @@
                     japicmp takes a new annotation element for an abstract method, although it has a default. Exclude
                     each as package.Annotation#element() until the baseline has it.
                   -->
-                  <exclude>dev.fanout.spring.boot.FanoutEvent#fallbackTransaction()</exclude>
-                  <exclude>dev.fanout.spring.boot.FanoutHandler#delay()</exclude>
-                  <exclude>dev.fanout.spring.boot.FanoutHandler#fromBeginning()</exclude>
-                  <exclude>dev.fanout.spring.boot.FanoutHandler#renamedFrom()</exclude>
-                  <exclude>dev.fanout.spring.boot.FanoutHandler#retrySchedule()</exclude>
-                  <exclude>dev.fanout.spring.boot.FanoutHandler#timeout()</exclude>
-                  <exclude>dev.fanout.spring.boot.OnReset#value()</exclude>
                 </excludes>
                 <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
                 <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
