@@ -87,6 +87,11 @@ public final class OrderApplication {
 
     /** If {@code failing} is set, "reserve" fails on the order "broken", and "confirm" parks the order "rejected". */
     public static ApplicationContextRunner runner(DataSource pool, boolean failing) {
+        return starter(pool).withBean(Handlers.class, () -> new Handlers(new JdbcTemplate(pool), failing));
+    }
+
+    /** Returns a runner with the starter and transactions, but no handlers. */
+    static ApplicationContextRunner starter(DataSource pool) {
         Class<?>[] starter = ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
                 .filter(name -> name.startsWith("dev.fanout."))
                 .map(name -> ClassUtils.resolveClassName(name, null))
@@ -95,7 +100,6 @@ public final class OrderApplication {
                 .withConfiguration(AutoConfigurations.of(starter))
                 .withBean(DataSource.class, () -> pool, definition -> definition.setDestroyMethodName(""))
                 .withBean(DataSourceTransactionManager.class, () -> new DataSourceTransactionManager(pool))
-                .withBean(Handlers.class, () -> new Handlers(new JdbcTemplate(pool), failing))
                 .withUserConfiguration(Transactions.class);
     }
 

@@ -35,7 +35,15 @@ class ReleasedSchemaTest {
             "select script || ' ' || checksum from fanout.flyway_schema_history where checksum is not null";
 
     @ParameterizedTest
-    @CsvSource({"released, 7", "customers, 15", "catalog, 27", "library, 35", "shipping, 38", "orders, 39"})
+    @CsvSource({
+        "released, 7",
+        "customers, 15",
+        "catalog, 27",
+        "library, 35",
+        "shipping, 38",
+        "orders, 39",
+        "payments, 40"
+    })
     void views_functions_and_migrations_are_unchanged_after_an_upgrade_and_in_a_new_database(
             String dump, int version, PostgresServer server) throws Exception {
         try (TestDatabase upgraded = server.createDatabase();
