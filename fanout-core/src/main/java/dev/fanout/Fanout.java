@@ -55,14 +55,12 @@ import org.jspecify.annotations.Nullable;
  *       latestOnly()} excludes it, you discard it, or retention removes it first. fanout counts each such event.
  *   <li>Effects written in the delivery's own PostgreSQL transaction happen exactly once. Other effects happen at least
  *       once.
- *   <li>A child receives the events of one entity in commit order. An external store that compares versions also
- *       rejects a late write from a paused node.
+ *   <li>A child receives one entity's events in commit order, except in a {@code LIFO} or {@code RANDOM} queue, or when
+ *       a queue's dead item is requeued.
  *   <li>A graceful stop repeats no call that succeeds within its timeout of 30 seconds.
  *   <li>A process starts no call once another process may have taken over its work.
  *   <li>A crash repeats at most the running calls and about two seconds of finished work.
- *   <li>A transactional handler holds its locks for 100 ms and one call. If a transaction that events share is in a
- *       lock conflict, fanout rolls it back and repeats their calls. If you override the batch method, a call is a
- *       whole batch, which can deadlock.
+ *   <li>A transactional handler commits after about 100 ms, as soon as its running call returns.
  *   <li>Network errors and timeouts are retried for about three days, across restarts.
  *   <li>A slow or failing child falls behind alone, and you can query its lag at any time.
  * </ul>

@@ -6,6 +6,7 @@ import dev.fanout.spring.boot.FanoutHandler;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.stereotype.Component;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -22,11 +23,13 @@ public class DemoApplication {
     @Component
     static class Shop {
         private final ApplicationEventPublisher publisher;
+        private final JdbcTemplate jdbc;
         private final Mailer mailer = new Mailer();
         private final Stock stock = new Stock();
 
-        Shop(ApplicationEventPublisher publisher) {
+        Shop(ApplicationEventPublisher publisher, JdbcTemplate jdbc) {
             this.publisher = publisher;
+            this.jdbc = jdbc;
         }
 
         // snippet: spring-handler
@@ -35,6 +38,7 @@ public class DemoApplication {
 
         @Transactional
         public void place(OrderPlaced order) {
+            jdbc.update("insert into orders values (?, ?)", order.id(), order.email());
             publisher.publishEvent(order);
         }
 

@@ -51,6 +51,7 @@ class SpringPagesTest {
         List<String> properties = properties("README.md");
         Path file = Files.write(directory.resolve("application.properties"), properties);
         database.execute("drop schema if exists fanout cascade");
+        database.execute("create table orders (id text primary key, email text)");
 
         try (ConfigurableApplicationContext context = SpringApplication.from(DemoApplication::main)
                 .run(
@@ -68,6 +69,7 @@ class SpringPagesTest {
                     .isEqualTo("true");
         }
         assertThat(output.getOut()).containsOnlyOnce("Mailed: ada@example.com").containsOnlyOnce("Reserved: teapot");
+        assertThat(database.column("select id from orders")).containsExactly("42");
     }
 
     @Test

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.docs.plain;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.docs.Quickstart;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs both programs of plain-java.md on one database, as its reader does. */
+@FanoutTest
+@Tag("long")
+class PlainJavaGuideTest {
+
+    @Test
+    void the_second_program_prints_what_the_page_shows(TestDatabase database) throws Exception {
+        String[] login = {database.jdbcUrl(), database.user(), database.password()};
+        Quickstart.main(login);
+
+        var printed = new ByteArrayOutputStream();
+        PrintStream original = System.out;
+        System.setOut(new PrintStream(printed, true, UTF_8));
+        try {
+            Main.main(login);
+        } finally {
+            System.setOut(original);
+        }
+
+        String output = String.join("\n", printed.toString(UTF_8).lines().toList());
+        assertThat(Files.readString(Path.of("..", "guide", "plain-java.md"))).contains("```\n" + output + "\n```");
+        assertThat(database.number("select renames from rename_count")).isEqualTo(2);
+    }
+}
