@@ -81,6 +81,7 @@ class RecipesTest {
                         "recipes/expire-an-unpaid-order.md",
                         "recipes/invalidate-a-local-cache.md")));
         database.execute("create table invoice (order_id text)");
+        database.execute("create table notification (id bigserial, order_id text)");
         Path properties = Files.write(
                 directory.resolve("application.properties"),
                 blocks(
@@ -230,6 +231,10 @@ class RecipesTest {
 
         Drained.await(fanout, TIMEOUT);
         assertThat(database.column("select order_id from invoice")).containsExactly("completed");
+        Invoices invoices = context.getBean(Invoices.class);
+        await().atMost(TIMEOUT).until(() -> !invoices.pushed().isEmpty());
+        assertThat(invoices.pushed())
+                .containsExactlyElementsOf(database.column("select '/notifications/' || id from notification"));
     }
 
     /** Accepts every email, but loses the first answer for one recipient. */
