@@ -89,7 +89,6 @@
     <checks.phase>none</checks.phase>
     <docs.phase>none</docs.phase>
     <summary.phase>none</summary.phase>
-    <docs.excluded>*.internal:*.internal.*:*.autoconfigure:dev.fanout.spi</docs.excluded>
     <!-- false in the modules that have tests listed in .mvn/legacy-tests.properties -->
     <legacy-tests.skip>true</legacy-tests.skip>
 
@@ -521,7 +520,7 @@
           <executions>
             <execution>
               <id>sources</id>
-              <phase>${docs.phase}</phase>
+              <phase>package</phase>
               <goals>
                 <goal>jar-no-fork</goal>
               </goals>
@@ -543,7 +542,7 @@
             <!-- an offline build stays possible -->
             <detectLinks>false</detectLinks>
             <detectJavaApiLink>false</detectJavaApiLink>
-            <excludePackageNames>${docs.excluded}</excludePackageNames>
+            <excludePackageNames>*.internal:*.internal.*:*.autoconfigure:dev.fanout.spi</excludePackageNames>
           </configuration>
           <executions>
             <execution>
@@ -552,6 +551,19 @@
               <goals>
                 <goal>jar</goal>
               </goals>
+            </execution>
+            <!--
+              For mvn javadoc:aggregate. Unlike the jars, it includes dev.fanout.spi, to which the testkit refers: JDK 17's
+              javadoc crashes on a type that is nested in an excluded record.
+            -->
+            <execution>
+              <id>default-cli</id>
+              <configuration>
+                <doctitle>fanout API</doctitle>
+                <windowtitle>fanout API</windowtitle>
+                <excludePackageNames>*.internal:*.internal.*:*.autoconfigure</excludePackageNames>
+                <skippedModules>.*-example-.*,.*-tests,.*-docs-.*</skippedModules>
+              </configuration>
             </execution>
           </executions>
         </plugin>

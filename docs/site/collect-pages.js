@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copies the pages that the manual's index leads to: node collect-pages.js DOCS OUTPUT
-// The Markdown is written for a git browser, so it also links to source files and folders. Each of those becomes a page.
+// The Markdown is written for a git browser, so it also links to source files and folders. Each of those becomes a page,
+// except that a link to a class of the library leads to its Javadoc.
 import fs from 'node:fs';
 import path from 'node:path';
 
 const [docs, output] = process.argv.slice(2).map((argument) => path.resolve(argument));
 const IMAGE = /\.(png|svg)$/;
+const LIBRARY_CLASS = /^\.\.\/.*\/src\/main\/java\/(.+)\.java$/;
 const CODE_OR_LINK = /(`+)[^]*?\1|\]\((?!\w+:)([^)#]+)/g;
 
 // Iteration over a Set also visits the entries that rewriteLinks adds.
@@ -39,6 +41,8 @@ function rewriteLinks(markdown, source, directory) {
     if (code) return match;
     const linked = path.resolve(directory, link);
     if (!fs.existsSync(linked)) throw new Error(`${source} links to ${link}, which does not exist`);
+    const libraryClass = LIBRARY_CLASS.exec(path.relative(docs, linked));
+    if (libraryClass) return `](/api/${libraryClass[1]}.html`;
     const readme = path.join(linked, 'README.md');
     const target = fs.existsSync(readme) ? readme : linked;
     sources.add(target);

@@ -3,6 +3,8 @@ import fs from 'node:fs';
 import { slug } from 'github-slugger';
 import { defineConfig } from 'vitepress';
 
+const JAVADOC = /^\/api\//;
+
 // Each section of the table of contents is a group of the sidebar, and each subsection a group within it.
 function groups(markdown, marker) {
   return markdown
@@ -27,17 +29,27 @@ function diagrams(markdown) {
       : fence(tokens, index, ...rest);
 }
 
+// The Javadoc is no page of VitePress, whose router skips a link that has a target.
+function javadocLinks(markdown) {
+  const open = markdown.renderer.rules.link_open;
+  markdown.renderer.rules.link_open = (tokens, index, ...rest) => {
+    if (JAVADOC.test(tokens[index].attrGet('href'))) tokens[index].attrSet('target', '_self');
+    return open(tokens, index, ...rest);
+  };
+}
+
 export default defineConfig({
   title: 'fanout',
   description: 'A transactional outbox for PostgreSQL, as a Java library',
   srcDir: 'pages',
   outDir: 'html',
+  ignoreDeadLinks: [JAVADOC],
   head: [['link', { rel: 'icon', href: 'data:,' }]],
   markdown: {
     // Anchors and braces mean the same as in a git browser.
     anchor: { slugify: (heading) => slug(heading) },
     attrs: { disable: true },
-    config: diagrams,
+    config: (markdown) => markdown.use(diagrams).use(javadocLinks),
   },
   themeConfig: {
     sidebar,

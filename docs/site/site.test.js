@@ -104,3 +104,10 @@ test('the navigation leads to the Javadoc', () =>
     await page.getByRole('link', { name: 'Fanout', exact: true }).first().click();
     await page.getByRole('heading', { name: 'Class Fanout' }).waitFor();
   }));
+
+test("a page's reference to the Javadoc leads to that class", () =>
+  browse(DESKTOP, async (page) => {
+    await page.goto(`${site}reference/aggregates.html`);
+    await page.locator('main').getByRole('link', { name: 'Javadoc' }).click();
+    await page.getByRole('heading', { name: 'Class Rollup' }).waitFor();
+  }));
