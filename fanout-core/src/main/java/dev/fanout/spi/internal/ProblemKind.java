@@ -44,7 +44,7 @@ public enum ProblemKind {
             `FanoutListener.unowned` reports it too.
             Remedy: Start such a node. If you removed the child, run `fanout detach CHILD`."""),
     DUPLICATE_CHILD(Rule.RUNTIME_WARNING, """
-            An earlier release took the name in an environment variable for a second child, which received every event too.
+            A second child has received every event too. Its name comes from an environment variable, and lacks the dashes.
             Remedy: Upgrade all nodes, run `fanout detach CHILD`, and check the target for duplicates."""),
     STORE_DOWN(Rule.VARIES, """
             Deliveries fail. The store may be down, or the handler may fail for a single event. The cause is
@@ -72,8 +72,8 @@ public enum ProblemKind {
             Remedy: Accept the lag, or run `fanout rate set`."""),
     PARKED_EVENTS(Rule.VARIES_BUT_HEALTHY, """
             An entity's event failed, so fanout holds it back with that entity's later events. Other entities
-            continue. It is only a warning while every parked entity waits for the automatic retry of a [transient
-            failure](failures.md).
+            continue. It is only a warning while every parked entity waits for an [automatic retry](failures.md), which by
+            default follows a transient failure, or any exception of a `@FanoutHandler`.
             Remedy: Run `fanout parked list`, fix the cause, and [requeue or
             discard](failures.md#requeue-or-discard-parked-events)."""),
     RETENTION_NEAR(Rule.WARNING_BUT_UNHEALTHY, """

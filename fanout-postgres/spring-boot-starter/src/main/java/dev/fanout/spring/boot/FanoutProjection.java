@@ -26,7 +26,7 @@ import org.springframework.stereotype.Component;
  *
  * <p>The bean either has {@link OnEvent} methods, or implements {@link dev.fanout.Projection} or {@link
  * dev.fanout.TransactionalProjection}. It may also implement {@link dev.fanout.Generations}. The engine calls the bean through its
- * Spring proxy, from one thread per partition, so the bean must be thread-safe.
+ * Spring proxy, from up to {@link #concurrency()} threads per partition, so the bean must be thread-safe.
  *
  * <p>Every string attribute accepts <code>${...}</code> placeholders.
  */
