@@ -60,7 +60,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A graceful stop repeats no call that succeeds within its timeout of 30 seconds.
  *   <li>A process starts no call once another process may have taken over its work.
  *   <li>A crash repeats at most the running calls and about two seconds of finished work.
- *   <li>A transactional handler commits after about 100 ms, as soon as its running call returns.
+ *   <li>A transactional handler commits within about 100 ms, or else as soon as its running call returns.
  *   <li>Network errors and timeouts are retried for about three days, across restarts.
  *   <li>A slow or failing child falls behind alone, and you can query its lag at any time.
  * </ul>
