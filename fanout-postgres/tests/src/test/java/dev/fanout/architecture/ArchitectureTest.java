@@ -28,6 +28,7 @@ import dev.fanout.FanoutBuilder;
 import dev.fanout.internal.json.Codecs;
 import dev.fanout.postgres.Doctor;
 import dev.fanout.postgres.PostgresStore;
+import dev.fanout.spi.internal.CallThread;
 import dev.fanout.spi.internal.DocumentOperations;
 import java.time.Clock;
 import java.util.Arrays;
@@ -115,12 +116,15 @@ class ArchitectureTest {
     static final ArchRule core_starts_no_thread_and_makes_nobody_wait = noClasses()
             .that()
             .resideInAnyPackage(CORE)
+            .and(not(belongToAnyOf(CallThread.class)))
             .should()
             .dependOnClassesThat(
                     belongToAnyOf(Executors.class, ForkJoinPool.class, LockSupport.class, java.util.Timer.class)
                             .or(nameMatching("java\\.util\\.concurrent\\..*(Executor|ExecutorService)")))
             .orShould()
-            .callConstructorWhere(callTo("a new thread", (owner, method) -> owner.equals("java.lang.Thread")))
+            .callConstructorWhere(callTo(
+                    "a new thread",
+                    (owner, method) -> owner.equals("java.lang.Thread") || owner.equals(CallThread.class.getName())))
             .orShould()
             .callMethodWhere(callTo(
                     "a thread of its own",
