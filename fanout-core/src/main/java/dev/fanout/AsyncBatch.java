@@ -120,6 +120,9 @@ final class AsyncBatch {
             CompletionStage<?> stage = Objects.requireNonNull(
                     sink.send(events.get(index)), "the sink's sender returned null instead of a CompletionStage");
             inFlight.put(index, stage);
+            if (Fanout.hasNoticedInterrupt()) {
+                throw new InterruptedException("the sender returned after the interrupt");
+            }
             stage.whenComplete((value, failure) -> answer(index, outcomeOf(value, failure)));
         } catch (InterruptedException interrupted) {
             throw interrupted;

@@ -25,6 +25,7 @@ import dev.fanout.spi.Causes;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.AcceptedLosses;
 import dev.fanout.spi.internal.Acknowledgements;
+import dev.fanout.spi.internal.CallThread;
 import dev.fanout.spi.internal.DeliveryScope;
 import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
@@ -699,5 +700,10 @@ public final class Fanout<T> implements AutoCloseable {
     /** Lets {@link AsyncBatch}, which cannot see the engine, ask the calling thread's delivery. */
     static boolean maySend(boolean fillsGap) {
         return DeliveryScope.maySend(fillsGap);
+    }
+
+    /** Lets {@link AsyncBatch} ask whether its sender may have given up. */
+    static boolean hasNoticedInterrupt() {
+        return CallThread.hasNoticed();
     }
 }

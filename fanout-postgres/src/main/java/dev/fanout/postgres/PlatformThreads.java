@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres;
 
+import dev.fanout.spi.internal.CallThread;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadFactory;
@@ -26,7 +27,7 @@ final class PlatformThreads implements ThreadFactory {
     @Override
     public Thread newThread(Runnable task) {
         threads.removeIf(thread -> thread.getState() == Thread.State.TERMINATED);
-        Thread thread = new Thread(task, prefix + count.incrementAndGet());
+        Thread thread = new CallThread(task, prefix + count.incrementAndGet());
         thread.setDaemon(true);
         // Any application thread can trigger a new worker, which would otherwise inherit that thread's class loader.
         thread.setContextClassLoader(classLoader);
@@ -37,6 +38,11 @@ final class PlatformThreads implements ThreadFactory {
     /** Returns whether this factory created the thread. */
     boolean owns(Thread thread) {
         return threads.contains(thread);
+    }
+
+    /** Interrupts the calls that are still running. */
+    void interruptCalls() {
+        threads.forEach(CallThread::interruptCall);
     }
 
     /**

@@ -97,7 +97,7 @@ public final class SystemPlatform implements Platform {
         pool.shutdown();
         boolean ended = threads.join(deadline);
         if (!ended) {
-            pool.shutdownNow();
+            threads.interruptCalls();
         }
         return ended;
     }

@@ -15,6 +15,7 @@ import dev.fanout.internal.runtime.PoolLimiter;
 import dev.fanout.spi.Claims.Claim;
 import dev.fanout.spi.Claims.Line;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.internal.CallThread;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -66,8 +67,7 @@ final class ItemDispatcher {
     private final Deque<List<ClaimedItem>> retries = new ArrayDeque<>();
     private final Set<Claim> requeued = new HashSet<>();
 
-    /** When each running call began. */
-    private final IdentityHashMap<ClaimedItem, Long> running = new IdentityHashMap<>();
+    private final IdentityHashMap<ClaimedItem, PoolLimiter.Call> running = new IdentityHashMap<>();
 
     private List<Handled> handled = new ArrayList<>();
     private int working;
@@ -141,7 +141,7 @@ final class ItemDispatcher {
         }));
     }
 
-    /** Restarts the threads that the {@link PoolLimiter} has refused, once it is their turn. */
+    /** Restarts the threads that ended while a call waited in the {@link PoolLimiter}. */
     void resume() {
         if (gaveWay && !pool.isWaiting()) {
             start(() -> gaveWay = false);
@@ -153,7 +153,7 @@ final class ItemDispatcher {
         synchronized (this) {
             enqueue.run();
             if (pool.isWaiting()) {
-                // Another thread would be refused too, and signal the worker in an endless loop.
+                // Another thread would end at once too, and signal the worker in an endless loop.
                 gaveWay = true;
                 return;
             }
@@ -201,11 +201,7 @@ final class ItemDispatcher {
             if (isProbing()) {
                 done.run(); // probes are claimed one by one, and the next need not wait for this one
             }
-            try {
-                handle(task.chain(), task.turn());
-            } finally {
-                pool.release();
-            }
+            handle(task.chain(), task.turn());
         }
         if (hasRetried || gaveWay || isSlow()) {
             done.run(); // retries, and the items of a slow consumer, are claimed only when a thread is free
@@ -213,7 +209,7 @@ final class ItemDispatcher {
     }
 
     private synchronized @Nullable Task next() {
-        if (isIdle() || !pool.tryAcquire()) {
+        if (isIdle() || pool.isWaiting()) {
             gaveWay |= !isIdle();
             working--;
             return null;
@@ -243,13 +239,14 @@ final class ItemDispatcher {
                 reportedAt = begun;
                 done.run();
             }
-            if (stopped || !tryBegin(item)) {
+            PoolLimiter.Call call = stopped ? null : tryBegin(item);
+            if (call == null) {
                 stopped = true;
                 release(item, turn);
                 continue;
             }
             long sequence = failures.failureSequence();
-            Outcome outcome = handle(item);
+            Outcome outcome = handle(item, call);
             stopped = !outcome.acknowledged();
             if (outcome.acknowledged()) {
                 callTimes.accept(platform.nanoTime() - begun);
@@ -302,18 +299,16 @@ final class ItemDispatcher {
         return gives;
     }
 
-    private Outcome handle(ClaimedItem item) {
-        Runnable stopWatching = pool.watch();
-        try {
-            return Objects.requireNonNull(handler.handle(item), "the handler returned null");
+    private Outcome handle(ClaimedItem item, PoolLimiter.Call call) {
+        Outcome outcome;
+        try (call) {
+            outcome = Objects.requireNonNull(handler.handle(item), "the handler returned null");
         } catch (Throwable failure) {
             // Even an Error is only an outcome: the consumer continues.
-            return Outcome.failed(failure);
-        } finally {
-            stopWatching.run();
-            // Clear the flag: the engine owns this thread and stops it by other means.
-            Thread.interrupted();
+            outcome = Outcome.failed(failure);
         }
+        // Only a shutdown interrupts a consumer.
+        return CallThread.endCall(false) ? Outcome.retry(Duration.ZERO) : outcome;
     }
 
     /** Returns what has been handled since the last call. */
@@ -323,20 +318,15 @@ final class ItemDispatcher {
         return all;
     }
 
-    private synchronized boolean tryBegin(ClaimedItem item) {
+    private synchronized PoolLimiter.@Nullable Call tryBegin(ClaimedItem item) {
         lastBegun = platform.nanoTime();
-        boolean begins = !ending && isOwn.test(item);
-        if (begins) {
-            running.put(item, lastBegun);
-        }
-        return begins;
+        return !ending && isOwn.test(item) ? running.computeIfAbsent(item, any -> pool.begin()) : null;
     }
 
     /** Returns the item of a call that has run for longer than a limit. */
     synchronized Optional<ClaimedItem> runningLongerThan(Duration limit) {
-        long now = platform.nanoTime();
         return running.entrySet().stream()
-                .filter(call -> Duration.ofNanos(now - call.getValue()).compareTo(limit) > 0)
+                .filter(call -> Duration.ofNanos(call.getValue().elapsedNanos()).compareTo(limit) > 0)
                 .map(Map.Entry::getKey)
                 .min(Comparator.comparingLong(item -> item.claim().no()));
     }

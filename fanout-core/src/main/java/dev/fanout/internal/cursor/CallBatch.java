@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Gives a delivery the events of one call, and builds what its transaction stores. */
@@ -21,6 +22,7 @@ final class CallBatch implements BatchDelivery.Batch {
     private final Call call;
     private final List<LogRecord> records;
     private final TimeSlice slice;
+    private final LongSupplier clock;
     private final boolean perEvent;
     private final PartitionDelivery<?> delivery;
     private final CursorCheckpointer<?> checkpointer;
@@ -32,12 +34,14 @@ final class CallBatch implements BatchDelivery.Batch {
     CallBatch(
             Call call,
             TimeSlice slice,
+            LongSupplier clock,
             boolean perEvent,
             PartitionDelivery<?> delivery,
             CursorCheckpointer<?> checkpointer) {
         this.call = call;
         this.records = call.records();
         this.slice = slice;
+        this.clock = clock;
         this.perEvent = perEvent;
         this.delivery = delivery;
         this.checkpointer = checkpointer;
@@ -67,6 +71,11 @@ final class CallBatch implements BatchDelivery.Batch {
     @Override
     public TimeSlice slice() {
         return slice;
+    }
+
+    @Override
+    public long elapsedNanos() {
+        return clock.getAsLong();
     }
 
     @Override

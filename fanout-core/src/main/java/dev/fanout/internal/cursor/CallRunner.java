@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -100,7 +101,6 @@ final class CallRunner<T> {
         dispatcher.permit(permits);
         dispatcher.setPoolLimited(pool.isLimited());
         if (wait > 0 || permits == 0) {
-            pool.withdraw();
             return wait > 0 ? new NextStep(wait, true) : throttle.nextStep();
         }
         if (pool.isWaiting()) {
@@ -140,14 +140,10 @@ final class CallRunner<T> {
                 || storeFailure.get() != null
                 || delivery.crashGuard.nextCallIn() > 0
                 || !delivery.slice.mayStart()
-                || !pool.tryAcquire()) {
+                || pool.isWaiting()) {
             return null;
         }
-        Call call = dispatcher.take(Boolean.FALSE.equals(takesBatches), isShared);
-        if (call == null) {
-            pool.release();
-        }
-        return call;
+        return dispatcher.take(Boolean.FALSE.equals(takesBatches), isShared);
     }
 
     private NextStep callHere() throws Exception {
@@ -224,7 +220,6 @@ final class CallRunner<T> {
 
     /** Returns whether the call has not failed. */
     private boolean complete(Call call, DeliveryResult result) {
-        pool.release();
         Slot first = call.slots().get(0);
         int retries = first.retries()
                 + Math.max(0, delivery.retryTracker.attempts(first.record().entityNo()) - 1);
@@ -262,13 +257,17 @@ final class CallRunner<T> {
     private DeliveryResult invoke(Call call, long nanos) throws Exception {
         // Filling a queue or a child stream is the engine's own work.
         ChildSpec<T> spec = delivery.childRuntime.spec();
-        Runnable stopWatching = spec.projection() == null && spec.transactional() == null ? () -> {} : pool.watch();
-        try {
-            return delivery.batchDelivery.deliver(new CallBatch(
-                    call, delivery.slice.next(nanos), Boolean.FALSE.equals(takesBatches), delivery, checkpointer));
-        } finally {
-            stopWatching.run();
+        if (spec.projection() == null && spec.transactional() == null) {
+            return invoke(call, nanos, delivery.platform::nanoTime);
         }
+        try (PoolLimiter.Call watched = pool.begin()) {
+            return invoke(call, nanos, watched::elapsedNanos);
+        }
+    }
+
+    private DeliveryResult invoke(Call call, long nanos, LongSupplier clock) throws Exception {
+        return delivery.batchDelivery.deliver(new CallBatch(
+                call, delivery.slice.next(nanos), clock, Boolean.FALSE.equals(takesBatches), delivery, checkpointer));
     }
 
     /** Returns when the calls since the last invocation may be checkpointed. */

@@ -32,6 +32,9 @@ public interface BatchDelivery {
 
         TimeSlice slice();
 
+        /** Returns the time since the delivery began, without its waits for the spare connections of the pool. */
+        long elapsedNanos();
+
         /** Loads what {@link #checkpoint} needs. That runs while the delivery holds a connection, and the pool may have no other. */
         void prepareCheckpoint();
 

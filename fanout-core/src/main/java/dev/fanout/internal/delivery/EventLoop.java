@@ -46,7 +46,7 @@ final class EventLoop {
         this.context = context;
         this.batch = batch;
         this.events = batch.events();
-        this.watchdog = invoker.callWatchdog();
+        this.watchdog = invoker.callWatchdog(batch::elapsedNanos);
     }
 
     /** Runs the loop in one transaction, in which an earlier event may be the cause of an exception. */
@@ -109,8 +109,8 @@ final class EventLoop {
             return interrupted;
         }
         boolean interrupted = watchdog.end();
-        outcomes.add(
-                interrupted && !outcome.acknowledged() ? Outcome.failed(watchdog.timeoutException(null)) : outcome);
+        boolean timedOut = watchdog.gaveUp() || (interrupted && !outcome.acknowledged());
+        outcomes.add(timedOut ? Outcome.failed(watchdog.timeoutException(null)) : outcome);
         return interrupted;
     }
 

@@ -35,7 +35,7 @@ public record ExternalDelivery(
         Scope scope = new Scope(batch::attempt, found == null ? (event, stored) -> {} : found);
         DeliveryResult result = batch.isPerEvent()
                 ? new EventLoop(invoker, projection::apply, context, batch).run(scope)
-                : invoker.call(batch.events(), this::applyInContext, scope);
+                : invoker.call(batch.events(), this::applyInContext, scope, batch::elapsedNanos);
         if (found != null) {
             found.end();
         }

@@ -7,8 +7,10 @@ import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.runtime.HangListener;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.internal.Acknowledgements;
+import dev.fanout.spi.internal.CallThread;
 import dev.fanout.spi.internal.DeliveryScope;
 import dev.fanout.spi.internal.DeliveryScope.Sending;
+import dev.fanout.spi.internal.ReadTrackingList;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
@@ -68,16 +71,22 @@ public final class ProjectionInvoker {
         List<Outcome> apply(List<Event> events) throws Exception;
     }
 
-    /** Calls the projection on the current thread. */
-    DeliveryResult call(List<Event> events, ProjectionCall projection, Scope scope) {
+    /** Calls the projection on the current thread, and measures its timeout on the clock. */
+    DeliveryResult call(List<Event> events, ProjectionCall projection, Scope scope, LongSupplier clock) {
         eventsPassed.addAndGet(events.size());
-        try (CallWatchdog callWatchdog = callWatchdog()) {
+        try (CallWatchdog callWatchdog = callWatchdog(clock)) {
             callWatchdog.begin();
             try {
                 DeliveryResult deliveryResult =
                         apply(events.stream().map(this::delivered).toList(), projection, scope);
-                return callWatchdog.end() && deliveryResult.failure() != null
-                        ? deliveryResult.withCause(callWatchdog.timeoutException(null))
+                if (!callWatchdog.end()) {
+                    return deliveryResult;
+                }
+                if (deliveryResult.failure() != null) {
+                    return deliveryResult.withCause(callWatchdog.timeoutException(null));
+                }
+                return callWatchdog.gaveUp()
+                        ? DeliveryResult.failed(callWatchdog.timeoutException(null))
                         : deliveryResult;
             } catch (Throwable failure) {
                 return DeliveryResult.failed(callWatchdog.end() ? callWatchdog.timeoutException(failure) : failure);
@@ -139,6 +148,9 @@ public final class ProjectionInvoker {
         List<Outcome> outcomes = inScope(replayed, tracked::furthestRead, scope, () -> projection.apply(tracked));
         if (outcomes != null) {
             eventsPassed.addAndGet(Math.min(0, Math.max(outcomes.size(), tracked.readUpTo()) - events.size()));
+            if (CallThread.hasNoticed() && !tracked.reportsInterrupt(outcomes)) {
+                throw new InterruptedException("the projection acknowledged events after the interrupt");
+            }
         }
         return outcomes;
     }
@@ -150,6 +162,10 @@ public final class ProjectionInvoker {
 
     /** Returns a watchdog for other calls to user code on the current thread. */
     public CallWatchdog callWatchdog() {
-        return new CallWatchdog(platform, timeout, hangListener);
+        return callWatchdog(platform::nanoTime);
+    }
+
+    CallWatchdog callWatchdog(LongSupplier clock) {
+        return new CallWatchdog(platform, clock, timeout, hangListener);
     }
 }

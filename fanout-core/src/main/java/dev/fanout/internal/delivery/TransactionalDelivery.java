@@ -99,7 +99,7 @@ public record TransactionalDelivery<T>(
             ProjectionInvoker.Scope scope = new ProjectionInvoker.Scope(batch::attempt, (event, stored) -> {});
             result = batch.isPerEvent()
                     ? new EventLoop(invoker, call, null, batch).runIn(tx, scope)
-                    : invoker.call(batch.events(), call, scope);
+                    : invoker.call(batch.events(), call, scope, batch::elapsedNanos);
             if (tx instanceof SharedTransaction shared && shared.hasConflict()) {
                 result = DeliveryResult.NOT_CALLED;
                 batch.conflicted();

@@ -277,7 +277,7 @@ public final class Dispatcher {
                 oldestFailures = succeeded ? 0 : oldestFailures + (evidence == Evidence.FAILURE ? 1 : 0);
             }
             budget.ended(call.turn, call.entities.size(), evidence, window.ready.entities() > 0, call.begun, now);
-            retryShare.ended(call, now);
+            retryShare.ended(call, poolLimited, now);
             sizer.record(call.slots.size(), call.settled, result, call.begun, now);
             if (failure == null) {
                 release(call, () -> {});
@@ -374,7 +374,7 @@ public final class Dispatcher {
         }
     }
 
-    /** Sets whether the connection pool admits fewer calls than there are threads. */
+    /** Sets whether another call would have to wait for a connection. */
     public void setPoolLimited(boolean limited) {
         poolLimited = limited;
     }

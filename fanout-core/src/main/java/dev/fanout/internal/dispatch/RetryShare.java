@@ -21,17 +21,18 @@ final class RetryShare {
         running += call.isRetry() ? 1 : 0;
     }
 
-    void ended(Call call, long now) {
+    void ended(Call call, boolean poolLimited, long now) {
         if (call.isRetry()) {
             running--;
             endedAt = now;
-            owedNanos = FIRST_ATTEMPTS_PER_RETRY * (now - call.begun);
+            owedNanos = poolLimited ? FIRST_ATTEMPTS_PER_RETRY * (now - call.begun) : 0;
         }
     }
 
     /** Returns whether a first attempt goes before the next retry. */
     boolean isUsedUp(boolean rateLimited, boolean poolLimited, long now) {
         return (rateLimited && owedPermits > 0)
-                || (poolLimited && (running > 0 || (owedNanos > 0 && now - endedAt < owedNanos)));
+                || (poolLimited && running > 0)
+                || (owedNanos > 0 && now - endedAt < owedNanos);
     }
 }

@@ -2,10 +2,14 @@
 package dev.fanout.internal.runtime;
 
 import dev.fanout.Event;
+import dev.fanout.FanoutException;
 import dev.fanout.HandlerTimeoutException;
+import dev.fanout.OutageException;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.internal.CallThread;
 import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -20,12 +24,14 @@ public final class CallWatchdog implements AutoCloseable {
     public static final Duration FOREVER = Duration.ofNanos(Long.MAX_VALUE / 2);
 
     private final Platform platform;
+    private final LongSupplier clock;
     private final Duration timeout;
     private final @Nullable HangListener hangListener;
     private final Thread thread = Thread.currentThread();
 
     private boolean running;
     private boolean interrupted;
+    private boolean gaveUp;
     private boolean hangReported;
     private boolean closed;
 
@@ -42,7 +48,13 @@ public final class CallWatchdog implements AutoCloseable {
      * @param hangListener receives reports of a call that ignores its interrupt
      */
     public CallWatchdog(Platform platform, Duration timeout, @Nullable HangListener hangListener) {
+        this(platform, platform::nanoTime, timeout, hangListener);
+    }
+
+    /** Creates a watchdog that measures calls on a clock that stops while the engine makes them wait. */
+    public CallWatchdog(Platform platform, LongSupplier clock, Duration timeout, @Nullable HangListener hangListener) {
         this.platform = platform;
+        this.clock = clock;
         this.timeout = timeout;
         this.hangListener = hangListener;
     }
@@ -57,7 +69,7 @@ public final class CallWatchdog implements AutoCloseable {
         running = true;
         interrupted = false;
         hangReported = false;
-        startNanos = platform.nanoTime();
+        startNanos = clock.getAsLong();
         due = AsyncCalls.nanos(timeout);
         if (timer == null) {
             timer = platform.schedule(Duration.ofNanos(due), this::checkTimeout);
@@ -68,11 +80,11 @@ public final class CallWatchdog implements AutoCloseable {
      * Marks the end of a call and clears the interrupt flag. The engine does not stop its workers through this flag,
      * and leaving it set would fail the next call or the checkpoint.
      *
-     * @return whether the watchdog interrupted the call
+     * @return whether the watchdog interrupted the call, or the call gave up at the interrupt of a shutdown
      */
     public synchronized boolean end() {
         if (running && hangListener != null) {
-            hangListener.ended(platform.nanoTime() - startNanos);
+            hangListener.ended(clock.getAsLong() - startNanos);
         }
         return endUntimed();
     }
@@ -80,11 +92,16 @@ public final class CallWatchdog implements AutoCloseable {
     /** Like {@link #end}, for code that is not the handler, and so does not count towards its time per call. */
     public synchronized boolean endUntimed() {
         running = false;
-        Thread.interrupted();
+        gaveUp = CallThread.endCall(interrupted);
         if (hangReported && hangListener != null) {
-            hangListener.returned(Duration.ofNanos(platform.nanoTime() - startNanos));
+            hangListener.returned(Duration.ofNanos(clock.getAsLong() - startNanos));
         }
-        return interrupted;
+        return interrupted || gaveUp;
+    }
+
+    /** Returns whether the call that has ended may have given up at an interrupt, so that its success means nothing. */
+    public synchronized boolean gaveUp() {
+        return gaveUp;
     }
 
     /**
@@ -108,9 +125,11 @@ public final class CallWatchdog implements AutoCloseable {
         return passes;
     }
 
-    /** Creates the exception for a call that the watchdog interrupted. */
-    public synchronized HandlerTimeoutException timeoutException(@Nullable Throwable failure) {
-        return new HandlerTimeoutException(timeout, failure);
+    /** Creates the exception for a call that was interrupted. */
+    public synchronized FanoutException timeoutException(@Nullable Throwable failure) {
+        return interrupted
+                ? new HandlerTimeoutException(timeout, failure)
+                : new OutageException("the call exceeded the shutdown timeout, and was interrupted", failure);
     }
 
     /**
@@ -122,7 +141,7 @@ public final class CallWatchdog implements AutoCloseable {
         if (closed || !running) {
             return;
         }
-        long elapsed = platform.nanoTime() - startNanos;
+        long elapsed = clock.getAsLong() - startNanos;
         try {
             if (elapsed >= due) {
                 interruptOrReport(elapsed);
@@ -137,7 +156,7 @@ public final class CallWatchdog implements AutoCloseable {
     private void interruptOrReport(long elapsed) {
         if (!interrupted) {
             interrupted = true;
-            thread.interrupt();
+            CallThread.interruptCall(thread);
         } else if (hangListener != null) {
             HangListener to = hangListener;
             hangReported = true;

@@ -20,6 +20,7 @@ import dev.fanout.internal.topology.RejectionGuard;
 import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.internal.CallThread;
 import dev.fanout.spi.internal.DeliveryScope;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -48,7 +50,7 @@ class ProjectionInvokerTest {
 
     private DeliveryResult call(List<Event> events, ProjectionInvoker.ProjectionCall projection) {
         return projectionInvoker.call(
-                events, projection, new ProjectionInvoker.Scope(event -> 1, (event, stored) -> {}));
+                events, projection, new ProjectionInvoker.Scope(event -> 1, (event, stored) -> {}), platform::nanoTime);
     }
 
     private CursorReporter cursorReporter() {
@@ -152,13 +154,28 @@ class ProjectionInvokerTest {
 
     @Test
     void a_call_that_outlasts_the_engine_fails_no_timer_task() {
+        DeliveryResult deliveryResult = CompletableFuture.supplyAsync(
+                        () -> call(events(), events -> {
+                            platform.refuse();
+                            platform.pass(TIMEOUT);
+                            return events.stream()
+                                    .map(event -> Outcome.applied())
+                                    .toList();
+                        }),
+                        task -> new CallThread(task, "call").start())
+                .join();
+
+        assertThat(deliveryResult.acknowledged()).isEqualTo(4);
+    }
+
+    @Test
+    void a_call_that_returns_after_the_interrupt_has_failed_if_its_thread_cannot_tell_whether_it_gave_up() {
         DeliveryResult deliveryResult = call(events(), events -> {
-            platform.refuse();
             platform.pass(TIMEOUT);
             return events.stream().map(event -> Outcome.applied()).toList();
         });
 
-        assertThat(deliveryResult.acknowledged()).isEqualTo(4);
+        assertThat(deliveryResult.acknowledged()).isZero();
     }
 
     @Test

@@ -71,6 +71,7 @@ final class SlowHandlerPhase {
     private boolean violated;
     private boolean failsNext;
     private int appended;
+    private int interrupts;
 
     /** The number of fast calls that remain until a consumer's first fault; negative if none is planned. */
     private int callsUntilFault = -1;
@@ -246,7 +247,9 @@ final class SlowHandlerPhase {
         }
         model.ended(call, failure instanceof InterruptedException);
         node.lastCallEnded = scheduler.now();
-        return outcomes;
+        // Every second interrupted call of one event gives up and returns normally.
+        boolean swallows = failure instanceof InterruptedException && events.size() == 1 && ++interrupts % 2 == 1;
+        return swallows ? List.of(Outcome.applied()) : outcomes;
     }
 
     /** Works on one event. Returns the failure, or null after a success. */

@@ -12,7 +12,9 @@ import dev.fanout.Projection;
 import dev.fanout.Settings;
 import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.spi.internal.BatchMethod;
+import dev.fanout.spi.internal.CallThread;
 import dev.fanout.spi.internal.DeliveryScope;
+import dev.fanout.spi.internal.ReadTrackingList;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -110,7 +112,7 @@ final class PartitionWorker {
                 settings.retrySchedule(List.of())
                         .retryTransientFailures(settings.retryTransientFailures() || context.deadLetters() == null));
         batchLimit = Math.min(FIRST_BATCH, settings.slabRecords());
-        thread = new Thread(this::run, "fanout-kafka-" + context.group() + "-" + partition);
+        thread = new CallThread(this::run, "fanout-kafka-" + context.group() + "-" + partition);
         thread.setDaemon(true);
     }
 
@@ -173,7 +175,7 @@ final class PartitionWorker {
             problem = blockedAt(buffer.element()) + "the call has exceeded handlerTimeout (" + settings.handlerTimeout()
                     + ") and was interrupted. Give the store's client a shorter timeout";
             LOG.warn("{}", problem);
-            thread.interrupt();
+            CallThread.interruptCall(thread);
         }
     }
 
@@ -197,10 +199,10 @@ final class PartitionWorker {
     void awaitEnd(long deadlineNanos) {
         try {
             TimeUnit.NANOSECONDS.timedJoin(thread, deadlineNanos - System.nanoTime());
-            thread.interrupt();
+            CallThread.interruptCall(thread);
             thread.join(INTERRUPT_GRACE.toMillis());
         } catch (InterruptedException e) {
-            thread.interrupt();
+            CallThread.interruptCall(thread);
             Thread.currentThread().interrupt();
         }
         if (thread.isAlive()) {
@@ -431,6 +433,7 @@ final class PartitionWorker {
             takesBatches = BatchMethod.takesBatches(projection, false);
             List<Event> passed = takesBatches ? List.copyOf(events) : List.of(events.get(0));
             entries.subList(0, passed.size()).forEach(entry -> entry.calls++);
+            ReadTrackingList tracked = new ReadTrackingList(passed);
             outcomes = DeliveryScope.call(
                     false,
                     Optional::empty,
@@ -438,7 +441,10 @@ final class PartitionWorker {
                     (event, stored) -> {},
                     () -> DeliveryScope.Sending.ALL,
                     event -> entries.get(Math.max(0, passed.indexOf(event))).calls,
-                    () -> projection.apply(passed));
+                    () -> projection.apply(tracked));
+            if (outcomes != null && CallThread.hasNoticed() && !tracked.reportsInterrupt(outcomes)) {
+                throw new InterruptedException("the projection acknowledged events after the interrupt");
+            }
         } catch (Throwable failure) {
             if (endCall()) {
                 throw interrupted(failure);
@@ -473,7 +479,7 @@ final class PartitionWorker {
     /** Returns whether the runner may have interrupted the call. */
     private synchronized boolean endCall() {
         calling = false;
-        Thread.interrupted();
+        CallThread.endCall(overdue);
         return overdue || stopped;
     }
 

@@ -311,6 +311,27 @@ class PartitionWorkerTest {
         assertThat(deadLetters.history()).isEmpty();
     }
 
+    @Test
+    void a_call_that_gives_up_at_the_interrupt_and_returns_is_retried() {
+        settings = settings.handlerTimeout(Duration.ofMillis(200));
+        start(event -> {
+            try {
+                new CountDownLatch(calls.incrementAndGet() == 1 ? 1 : 0).await();
+            } catch (InterruptedException interrupted) {
+                Thread.currentThread().interrupt();
+                return Outcome.applied();
+            }
+            return apply(event);
+        });
+        add(event("a", 1), event("b", 1));
+
+        until(() -> {
+            worker.interruptIfOverdue();
+            return offset() == 2;
+        });
+        assertThat(applied).containsExactly("a1", "b1");
+    }
+
     private void start(Projection projection) {
         worker = PartitionWorker.start(
                 new TopicPartition("assets", 3),

@@ -8,7 +8,6 @@ import dev.fanout.spi.internal.PoolUsage;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,7 +25,6 @@ final class HikariPoolUsage implements PoolUsage {
     private static final Logger LOG = LoggerFactory.getLogger(HikariPoolUsage.class);
 
     private final HikariDataSource source;
-    private final AtomicInteger held = new AtomicInteger();
     private volatile @Nullable ThreadLocal<List<Object>> recentConnections;
 
     HikariPoolUsage(HikariDataSource source) {
@@ -38,36 +36,30 @@ final class HikariPoolUsage implements PoolUsage {
         HikariPoolMXBean pool = source.getHikariPoolMXBean();
         int size = source.getMaximumPoolSize();
         return pool == null
-                ? new State(size, 0, 0, 0)
-                : new State(size, pool.getActiveConnections(), held.get(), pool.getThreadsAwaitingConnection());
+                ? new State(size, 0, 0)
+                : new State(size, pool.getActiveConnections(), pool.getThreadsAwaitingConnection());
     }
 
     @Override
-    public Runnable watch(Runnable onBorrow) {
+    public Runnable watch(Runnable onBorrow, Runnable onReturn) {
         ThreadLocal<List<Object>> known = recentConnections;
         ThreadLocal<List<Object>> recent = known == null ? findRecentConnections() : known;
-        AtomicInteger own = new AtomicInteger();
         recent.set(new ArrayList<>() {
             @Override
             public int size() {
                 onBorrow.run();
-                own.incrementAndGet();
-                held.incrementAndGet();
                 return super.size();
             }
 
             /** Returning a connection reads the size too. A handoff to a waiting thread does neither, and counts as held. */
             @Override
             public boolean add(Object returned) {
-                own.addAndGet(-2);
-                held.addAndGet(-2);
+                onReturn.run();
+                onReturn.run();
                 return super.add(returned);
             }
         });
-        return () -> {
-            recent.remove();
-            held.addAndGet(-own.get());
-        };
+        return recent::remove;
     }
 
     @SuppressWarnings("unchecked")

@@ -68,11 +68,11 @@ class FlowContentionTest {
         @Override
         public State state() {
             int active = Math.min(connections, running.size());
-            return new State(connections, active, active, running.size() - active);
+            return new State(connections, active, running.size() - active);
         }
 
         @Override
-        public Runnable watch(Runnable onBorrow) {
+        public Runnable watch(Runnable onBorrow, Runnable onReturn) {
             borrow = onBorrow;
             return () -> {};
         }

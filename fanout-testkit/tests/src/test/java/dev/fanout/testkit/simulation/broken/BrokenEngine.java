@@ -209,16 +209,23 @@ enum BrokenEngine {
     TIMEOUT_SPANS_CALLS(
             "the handler timeout includes the time of earlier calls",
             "dev.fanout.internal.runtime.CallWatchdog",
-            "startNanos = platform.nanoTime();",
-            "startNanos = timer == null ? platform.nanoTime() : startNanos;",
+            "startNanos = clock.getAsLong();",
+            "startNanos = timer == null ? clock.getAsLong() : startNanos;",
             Invariant.HANDLER_TIMEOUT),
 
     TIMEOUT_IGNORED(
             "a call that exceeds the handler timeout is not interrupted",
             "dev.fanout.internal.runtime.CallWatchdog",
-            "thread.interrupt();",
+            "CallThread.interruptCall(thread);",
             "",
             Invariant.HANDLER_TIMEOUT),
+
+    GIVEN_UP_CALL_ACKNOWLEDGED(
+            "a call that returns normally at the interrupt is acknowledged",
+            "dev.fanout.internal.runtime.CallWatchdog",
+            "gaveUp = CallThread.endCall(interrupted);",
+            "CallThread.endCall(interrupted);",
+            Invariant.CONVERGENCE),
 
     SKIPPED_RECORD_OVERTAKEN(
             "an event is admitted although an earlier one of its entity was skipped",

@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import static dev.fanout.spring.boot.internal.handlers.Applications.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.spring.boot.FanoutEvent;
+import dev.fanout.spring.boot.FanoutHandler;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Plain handlers borrow from the application's HikariCP pool. */
+@FanoutTest
+@Tag("long")
+class SharedPoolTest {
+
+    @FanoutEvent(type = "order.placed", entity = "order", id = "id")
+    record Placed(String id) {}
+
+    interface Work {
+        void run(String handler) throws InterruptedException;
+    }
+
+    @EnableAutoConfiguration
+    static class TwoHandlers {
+        @Autowired
+        Work work;
+
+        @FanoutHandler("billing")
+        void bill(Placed order) throws InterruptedException {
+            work.run("billing");
+        }
+
+        @FanoutHandler("mail")
+        void mail(Placed order) throws InterruptedException {
+            work.run("mail");
+        }
+    }
+
+    static class ThreeMoreHandlers {
+        @Autowired
+        Work work;
+
+        @FanoutHandler("stock")
+        void reserve(Placed order) throws InterruptedException {
+            work.run("stock");
+        }
+
+        @FanoutHandler("loyalty")
+        void reward(Placed order) throws InterruptedException {
+            work.run("loyalty");
+        }
+
+        @FanoutHandler("reports")
+        void report(Placed order) throws InterruptedException {
+            work.run("reports");
+        }
+    }
+
+    private final AtomicInteger calls = new AtomicInteger();
+    private final AtomicInteger done = new AtomicInteger();
+    private final AtomicInteger orders = new AtomicInteger();
+    private TestDatabase database;
+    private HikariDataSource pool;
+    private JdbcTemplate jdbc;
+    private TransactionTemplate transaction;
+
+    @BeforeEach
+    void reset(TestDatabase given) {
+        database = given;
+        database.execute("drop schema if exists fanout cascade");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10, 2, false", "10, 2, true", "4, 5, false"})
+    void calls_that_need_a_second_connection_leave_one(int size, int handlers, boolean looksUp) {
+        Work work = handler -> {
+            calls.incrementAndGet();
+            if (looksUp) {
+                jdbc.execute("select 1");
+            }
+            transaction.executeWithoutResult(outer -> {
+                jdbc.execute("select pg_sleep(0.2)");
+                transaction.executeWithoutResult(audit -> jdbc.execute("select 1"));
+            });
+            done.incrementAndGet();
+        };
+        runner(size, handlers, work).run(context -> {
+            int events = 20 / handlers;
+            place(context, events);
+            await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(20)).until(() -> {
+                pool.getConnection().close();
+                return done.get() == 20;
+            });
+
+            assertThat(calls).hasValue(20);
+        });
+    }
+
+    @Test
+    void a_handler_with_one_lookup_keeps_up_between_bursts_of_requests() {
+        AtomicInteger mailsInFlight = new AtomicInteger();
+        AtomicInteger overlapping = new AtomicInteger();
+        Work work = handler -> {
+            if (handler.equals("mail")) {
+                jdbc.execute("select 1");
+                overlapping.addAndGet(mailsInFlight.incrementAndGet() > 2 ? 1 : 0);
+                Thread.sleep(400); // simulated work
+                mailsInFlight.decrementAndGet();
+                done.incrementAndGet();
+            }
+        };
+        ExecutorService requests = Executors.newCachedThreadPool();
+        try {
+            runner(10, 2, work).run(context -> {
+                await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(100)).until(() -> {
+                    for (int i = 0; i < 14 && orders.get() % 8 == 0; i++) {
+                        requests.execute(() -> jdbc.execute("select pg_sleep(0.1)"));
+                    }
+                    place(context, 1);
+                    return orders.get() == 48;
+                });
+
+                assertThat(done).hasValueGreaterThan(30);
+                assertThat(overlapping).hasValueGreaterThan(10);
+            });
+        } finally {
+            requests.shutdown();
+        }
+    }
+
+    @Test
+    void a_wait_for_the_pool_times_no_call_out() {
+        Work work = handler -> {
+            calls.incrementAndGet();
+            Thread.sleep(100); // simulated work
+            jdbc.execute("select pg_sleep(0.25)");
+            Thread.sleep(1); // simulated work
+            done.incrementAndGet();
+        };
+        // The last of the 40 calls waits for more than three seconds.
+        runner(4, 5, work).withPropertyValues("fanout.handler-timeout=2s").run(context -> {
+            place(context, 8);
+            await().atMost(TIMEOUT).until(() -> done.get() == 40);
+
+            assertThat(calls).hasValue(40);
+        });
+    }
+
+    @Test
+    void a_handler_that_hangs_with_its_connections_stops_neither_the_other_nor_requests() {
+        CountDownLatch end = new CountDownLatch(1);
+        Work work = handler -> transaction.executeWithoutResult(status -> {
+            jdbc.execute("select 1");
+            if (handler.equals("billing")) {
+                calls.incrementAndGet();
+                await().atMost(TIMEOUT).pollInSameThread().until(() -> end.getCount() == 0);
+            } else {
+                done.incrementAndGet();
+            }
+        });
+        runner(10, 2, work).run(context -> {
+            try {
+                place(context, 20);
+                await().atMost(TIMEOUT).until(() -> calls.get() == 8);
+                place(context, 20);
+                await().atMost(Duration.ofSeconds(25)).until(() -> done.get() == 40);
+            } finally {
+                end.countDown();
+            }
+        });
+    }
+
+    private ApplicationContextRunner runner(int size, int handlers, Work work) {
+        pool = database.pool(size);
+        pool.setConnectionTimeout(10_000);
+        jdbc = new JdbcTemplate(pool);
+        ApplicationContextRunner runner = new ApplicationContextRunner()
+                .withBean(DataSource.class, () -> pool)
+                .withBean(Work.class, () -> work)
+                .withUserConfiguration(TwoHandlers.class);
+        return handlers == 2 ? runner : runner.withUserConfiguration(ThreeMoreHandlers.class);
+    }
+
+    private void place(ApplicationContext context, int events) {
+        TransactionTemplate own = new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
+        own.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+        transaction = own;
+        own.executeWithoutResult(status -> IntStream.range(0, events)
+                .forEach(i -> context.publishEvent(new Placed("o" + orders.incrementAndGet()))));
+    }
+}
