@@ -86,7 +86,8 @@ final class CallBatch implements BatchDelivery.Batch {
 
     @Override
     public void conflicted() {
-        delivery.reporter.conflicted(delivery.dispatcher.conflicted(call));
+        delivery.dispatcher.conflicted();
+        delivery.reporter.conflicted();
     }
 
     @Override

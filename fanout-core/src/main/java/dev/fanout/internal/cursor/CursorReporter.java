@@ -19,6 +19,7 @@ import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.ScheduledRetries;
 import dev.fanout.spi.internal.engine.SerialProjection;
+import dev.fanout.spi.internal.engine.SharedTransaction;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -102,7 +103,7 @@ public final class CursorReporter implements HangListener {
     }
 
     /** Reports that a shared transaction was rolled back, and for how long events get a transaction each. */
-    void conflicted(Duration pause) {
+    void conflicted() {
         warnThrottled(
                 "rolled back a shared transaction",
                 "child={} partition={} rolled back a transaction of several events to end a lock conflict, and repeats"
@@ -110,7 +111,7 @@ public final class CursorReporter implements HangListener {
                         + " or REQUIRES_NEW on a @FanoutHandler",
                 child,
                 partition,
-                pause.toSeconds());
+                SharedTransaction.PAUSE.toSeconds());
         listener.conflicted(child, partition);
     }
 

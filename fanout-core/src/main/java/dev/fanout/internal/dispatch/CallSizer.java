@@ -27,19 +27,11 @@ public final class CallSizer {
     /** A handler is slow if a full batch would take longer than this. */
     private static final long SLOW_BATCH_NANOS = Duration.ofMillis(100).toNanos();
 
-    private static final long FIRST_CONFLICT_PAUSE = Duration.ofSeconds(5).toNanos();
-    private static final long MAX_CONFLICT_PAUSE = Duration.ofHours(1).toNanos();
-
-    /** Conflicts have stopped recurring after this many calls of several events without one. */
-    private static final int CALLS_TO_RESET_PAUSE = 1_000;
-
     private final MemoryBudget memoryBudget;
     private final BatchSizer batches;
     private final ProjectionCallSizer shared = new ProjectionCallSizer();
     private int afterFailure = Integer.MAX_VALUE;
     private long singlyUntil;
-    private long conflictPause;
-    private long sharedCalls;
     private volatile long nanosPerEvent;
 
     /** Creates a sizer. Application code of unknown speed {@code startsSlowly}. */
@@ -63,15 +55,9 @@ public final class CallSizer {
         return memoryBudget.maxBatchBytes();
     }
 
-    /** Makes the next calls single after a lock conflict, four times as long whenever it recurs. Returns that time. */
-    Duration conflicted(long now) {
-        boolean recurs = sharedCalls < CALLS_TO_RESET_PAUSE && now - singlyUntil < MAX_CONFLICT_PAUSE;
-        long longer = recurs ? 4 * conflictPause : 0;
-        conflictPause = Math.max(FIRST_CONFLICT_PAUSE, Math.min(longer, MAX_CONFLICT_PAUSE));
-        sharedCalls = 0;
+    /** Makes the next call single after a lock conflict, so that the partition advances however long it waits for its turn. */
+    void conflicted() {
         afterFailure = 1;
-        singlyUntil = now + conflictPause;
-        return Duration.ofNanos(conflictPause);
     }
 
     /** Records a call that got {@code events}, of which it has settled {@code settled}. */
@@ -79,7 +65,6 @@ public final class CallSizer {
         long nanos = now - begun;
         if (settled > 0 && result.failure() == null) {
             nanosPerEvent = nanos / settled;
-            sharedCalls += settled > 1 ? 1 : 0;
             shared.recordDuration(events, settled, nanos);
             batches.recordDuration(settled, nanos);
             if (settled >= afterFailure && now - singlyUntil >= 0) {

@@ -10,7 +10,6 @@ import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.failure.RetryTracker;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.internal.Acknowledgements;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -244,10 +243,10 @@ public final class Dispatcher {
         }
     }
 
-    /** Records that the events of a call could not share a transaction. Returns for how long none will. */
-    public Duration conflicted(Call call) {
+    /** Records that the events of a call could not share a transaction. */
+    public void conflicted() {
         synchronized (window) {
-            return sizer.conflicted(platform.nanoTime());
+            sizer.conflicted();
         }
     }
 

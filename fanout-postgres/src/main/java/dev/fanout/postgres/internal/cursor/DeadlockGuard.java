@@ -12,7 +12,8 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,9 +22,10 @@ import org.slf4j.LoggerFactory;
  * join, another thread asks the server for lock waits, and rolls the transaction back if it is in a conflict. A handler
  * therefore cannot hide a conflict, and a slow statement is none.
  *
- * <p>A conflict is a cycle of two sessions, or a lock wait of or for the transaction that does not end soon. The server
- * sees no cycle if the waiting session is the handler's second connection. It also aborts whichever session finds a cycle
- * after {@code deadlock_timeout}, which may be a request, so every wait MUST end before that.
+ * <p>A conflict is a cycle of lock waits, or a wait that may belong to a cycle which the server cannot see. A session of the
+ * application may wait 400 ms for the transaction: it could be the handler's second connection, or a request, which the
+ * server aborts if it finds a cycle after {@code deadlock_timeout}. A delivery, this one or one behind it, may wait for half
+ * of the time after which it would fail: only application code, such as a monitor, could close that cycle.
  */
 final class DeadlockGuard implements SharedTransaction, AutoCloseable {
 
@@ -34,6 +36,7 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
 
     private static final long MAX_WAIT_MILLIS = 400;
     private static final Duration CANCEL_INTERVAL = Duration.ofMillis(20);
+    private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
     /** A deadlock, and the application's own lock timeout. */
     private static final Set<String> LOCK_ERRORS = Set.of("40P01", "55P03");
@@ -42,13 +45,14 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
     private final Platform platform;
     private final Connection connection;
     private final BackendCancel cancel;
+    private final ReadWriteLock steps = new ReentrantReadWriteLock();
     private int pid;
     private long maxWaitMillis;
     private long sharedUntil;
-    private Platform.@Nullable Timer timer;
-    private CompletableFuture<Void> running = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> outsideQuery = DONE;
+    private CompletableFuture<Void> ownQuery = DONE;
     private boolean shared;
-    private boolean closed;
+    private volatile boolean closed;
     private volatile boolean conflict;
 
     DeadlockGuard(StoreContext storeContext, Platform platform, Connection connection, BackendCancel cancel) {
@@ -78,27 +82,25 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
         return left > 0 && !conflict;
     }
 
-    private synchronized void schedule(long afterNanos) {
-        if (!closed) {
-            timer = platform.schedule(interval().plusNanos(afterNanos), () -> platform.execute(this::check));
-        }
+    private void schedule(long afterNanos) {
+        platform.schedule(Duration.ofMillis(Math.max(5, maxWaitMillis / 4)).plusNanos(afterNanos), this::check);
     }
 
+    /** Without a direct connection, the outside query may wait for a pool that the conflict itself has exhausted. */
     private void check() {
-        CompletableFuture<Void> observed = CompletableFuture.runAsync(this::observe, platform::execute);
-        // Without a direct connection, that query may wait for a pool that the conflict itself has exhausted.
-        boolean open = !storeContext.direct().available();
-        while (open
-                && !platform.await(observed, interval().toNanos())
-                && !Thread.currentThread().isInterrupted()) {
-            open = unlessClosed(this::observeBetweenStatements);
+        if (closed) {
+            return;
         }
-        observed.join();
+        if (outsideQuery.isDone()) {
+            outsideQuery = start(this::observe);
+        } else if (ownQuery.isDone() && !storeContext.direct().available()) {
+            ownQuery = start(() -> unlessClosed(this::observeBetweenStatements));
+        }
         schedule(0);
     }
 
-    private Duration interval() {
-        return Duration.ofMillis(Math.max(5, maxWaitMillis / 4));
+    private CompletableFuture<Void> start(Runnable step) {
+        return CompletableFuture.runAsync(step, platform::execute);
     }
 
     private void observe() {
@@ -127,35 +129,44 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
 
     private boolean findConflict(Connection observer) throws SQLException {
         try (NamedStatement query = storeContext.prepare(observer, "cursor/find-conflict")) {
-            query.set("pid", pid).set("millis", maxWaitMillis);
+            query.set("pid", pid)
+                    .set("millis", maxWaitMillis)
+                    .set("own_millis", storeContext.idleLimit().toMillis());
             return query.results().any();
         }
     }
 
-    /** Runs a step on the delivery's connection, for which {@link #close} waits. Returns whether it ran. */
+    /** Runs a step that acts on the delivery's session, for which {@link #close} waits. Returns whether it ran. */
     private boolean unlessClosed(Runnable step) {
-        CompletableFuture<Void> ended = new CompletableFuture<>();
-        synchronized (this) {
-            if (closed) {
-                return false;
-            }
-            running = CompletableFuture.allOf(running, ended);
+        if (!steps.readLock().tryLock()) {
+            return false;
         }
         try {
-            step.run();
-            return true;
+            if (!closed) {
+                step.run();
+            }
+            return !closed;
         } finally {
-            ended.complete(null);
+            steps.readLock().unlock();
         }
     }
 
-    /** The driver runs one statement at a time, so the rollback gets its turn only once the handler's is cancelled. */
+    /**
+     * The driver runs one statement at a time, so the rollback gets its turn only once the handler's is cancelled. A proxy may
+     * drop the driver's cancel request, so that is sent only if the cancel through SQL waits or has failed.
+     */
     private void rollBack() {
         conflict = true;
-        CompletableFuture<Void> aborted = CompletableFuture.runAsync(this::abort, platform::execute);
+        CompletableFuture<Void> aborted = start(this::abort);
+        CompletableFuture<Void> cancelled = DONE;
         while (!platform.await(aborted, CANCEL_INTERVAL.toNanos())
                 && !Thread.currentThread().isInterrupted()) {
-            cancelStatement();
+            if (cancelled.isDone() && !cancelled.isCompletedExceptionally()) {
+                cancelled = start(() -> storeContext.outsidePool(
+                        "cancelling a statement", other -> unlessClosed(() -> cancelThrough(other))));
+            } else {
+                cancel.cancel();
+            }
         }
         aborted.join();
     }
@@ -168,18 +179,12 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
         }
     }
 
-    private void cancelStatement() {
-        try {
-            if (!cancel.cancel()) {
-                storeContext.outsidePool("cancelling a statement", observer -> {
-                    try (NamedStatement call = storeContext.prepare(observer, "cursor/cancel-delivery")) {
-                        call.add(pid);
-                        return call.execute();
-                    }
-                });
-            }
-        } catch (RuntimeException failure) {
-            LOG.debug("the statement of a delivery cannot be cancelled", failure);
+    private void cancelThrough(Connection other) {
+        try (NamedStatement call = storeContext.prepare(other, "cursor/cancel-delivery")) {
+            call.add(pid);
+            call.execute();
+        } catch (SQLException refused) {
+            throw SqlFailures.of("cancelling a statement", refused);
         }
     }
 
@@ -218,14 +223,11 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
      */
     @Override
     public void close() {
-        CompletableFuture<Void> last;
-        synchronized (this) {
+        steps.writeLock().lock();
+        try {
             closed = true;
-            last = running;
-            if (timer != null) {
-                timer.cancel();
-            }
+        } finally {
+            steps.writeLock().unlock();
         }
-        last.join();
     }
 }

@@ -23,6 +23,7 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.internal.GateCommits;
 import dev.fanout.spi.internal.engine.SerialDelivery;
+import dev.fanout.spi.internal.engine.SharedTransaction;
 import dev.fanout.spi.internal.engine.TimedDelivery;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -33,6 +34,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
@@ -77,6 +80,9 @@ public final class PostgresCursors implements Cursors<Connection> {
     private final GroupCommitCheckpointWriter checkpointWriter;
     private final DeliveryConnectionLimiter connectionLimiter;
     private final @Nullable DeliveryInterceptor interceptor;
+
+    /** Per child, because its partitions run the same code, and would each run into the same conflict. */
+    private final Map<String, Long> sharingPausedUntil = new ConcurrentHashMap<>();
 
     /**
      * Creates the cursors. {@code deliveries} limits how many transactional deliveries hold a connection at a time.
@@ -256,6 +262,10 @@ public final class PostgresCursors implements Cursors<Connection> {
             }
             throw failure;
         } finally {
+            DeadlockGuard guard = used.get();
+            if (guard != null && guard.hasConflict()) {
+                sharingPausedUntil.put(child, platform.nanoTime() + SharedTransaction.PAUSE.toNanos());
+            }
             connectionLimiter.release(child);
         }
     }
@@ -275,7 +285,8 @@ public final class PostgresCursors implements Cursors<Connection> {
         try (NamedStatement begin = serial
                 ? statements.prepare(connection, "cursor/begin-delivery", "cursor/try-turn")
                 : statements.prepare(connection, "cursor/begin-delivery")) {
-            begin.add(storeContext.idleTimeout());
+            begin.add(storeContext.idleTimeout())
+                    .add((int) Math.min(Integer.MAX_VALUE, TimeUnit.MILLISECONDS.convert(delivery.timeout()) / 2));
             if (serial) {
                 begin.add(child);
             }
@@ -287,7 +298,10 @@ public final class PostgresCursors implements Cursors<Connection> {
             if (serial && results.skip(1).number() == 0) {
                 awaitTurn(child, connection, limit);
             }
-            guard.begin(backend, deadlockTimeout);
+            Long pausedUntil = sharingPausedUntil.get(child);
+            if (pausedUntil == null || platform.nanoTime() - pausedUntil >= 0) {
+                guard.begin(backend, deadlockTimeout);
+            }
         }
         Duration handlerTimeout = delivery.timeout();
         limit.useForApplication(handlerTimeout);

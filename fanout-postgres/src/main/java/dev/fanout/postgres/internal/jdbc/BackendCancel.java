@@ -46,13 +46,12 @@ public final class BackendCancel {
         executor = null;
     }
 
-    /** Cancels the running statement, which MUST NOT be a commit. Returns false if this class cannot reach the driver. */
-    public boolean cancel() {
+    /** Cancels the running statement, which MUST NOT be a commit. Does nothing if a wrapper hides the driver. */
+    public void cancel() {
         QueryExecutor target = executor;
         if (target != null) {
             send(target);
         }
-        return target != null;
     }
 
     /** Sends a cancel request if the driver has closed the connection after a timeout or an I/O error. Does not block. */

@@ -32,6 +32,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class DirectConnections {
 
+    /** The part of a warning that states what the lack of a connection to the server itself means for shared transactions. */
+    public static final String DEADLOCK_RISK = "fanout cannot read lock waits while all connections are in use, so"
+            + " PostgreSQL may end a deadlock by failing a request, if events of a transactional handler share a transaction";
+
     private static final Logger LOG = LoggerFactory.getLogger(DirectConnections.class);
 
     /** The login timeout, unless the connection's network timeout is shorter. */
@@ -63,7 +67,8 @@ public final class DirectConnections {
         if (hikari == null) {
             LOG.warn(
                     "no connection can be opened outside the pool, so LISTEN is not used and the relay only polls;"
-                            + " give PostgresStore.direct(..) an unpooled DataSource. pool={}",
+                            + " give PostgresStore.direct(..) an unpooled DataSource. Without one, {}. pool={}",
+                    DEADLOCK_RISK,
                     pool.getClass().getName());
         }
         return new DirectConnections(null, hikari);

@@ -139,6 +139,10 @@ public final class StoreContext {
         return declared().codec();
     }
 
+    public boolean hasTransactionalChild() {
+        return declared().children().stream().anyMatch(child -> child.kind().equals("TRANSACTIONAL"));
+    }
+
     public Settings settings() {
         return declared().settings();
     }

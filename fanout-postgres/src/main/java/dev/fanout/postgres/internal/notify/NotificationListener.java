@@ -3,6 +3,7 @@ package dev.fanout.postgres.internal.notify;
 
 import dev.fanout.WakeMode;
 import dev.fanout.postgres.internal.jdbc.ChannelNames;
+import dev.fanout.postgres.internal.jdbc.DirectConnections;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.notify.ListenerSession.Holder;
@@ -194,6 +195,12 @@ final class NotificationListener implements Runnable {
             LOG.info("{}", message);
         } else {
             LOG.warn("{}; otherwise set WakeMode.NEVER, which saves appends a useless NOTIFY", message);
+        }
+        if (storeContext.hasTransactionalChild()) {
+            LOG.warn(
+                    "behind a pooler in transaction mode, {}. Give PostgresStore.Builder.direct(..) a DataSource that bypasses"
+                            + " the pooler, or declare transactionPerEvent(), or REQUIRES_NEW on a @FanoutHandler",
+                    DirectConnections.DEADLOCK_RISK);
         }
         if (down) {
             // An earlier attempt failed. Without this call the engine would report a lost listener for ever.

@@ -1,4 +1,4 @@
--- Cancels a delivery's statement, if a wrapper hides the driver's connection.
+-- Cancels a delivery's statement. Unlike the driver's cancel request, this passes every proxy.
 -- Parameters: 1 the backend's pid
 -- Reads: nothing · Locks: nothing
 select pg_catalog.pg_cancel_backend(?)
