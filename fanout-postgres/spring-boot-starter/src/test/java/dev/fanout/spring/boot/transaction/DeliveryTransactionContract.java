@@ -229,11 +229,10 @@ abstract class DeliveryTransactionContract {
         database.execute("create table durability (id text, level text)");
         database.execute("""
                 create function record_level() returns trigger language plpgsql as $$ begin
-                  update durability set level = current_setting('synchronous_commit') where id = new.id;
+                  update durability set level = current_setting('synchronous_commit') where level is null;
                   return null;
                 end $$""");
-        database.execute("create constraint trigger at_commit after insert on durability initially deferred"
-                + " for each row execute function record_level()");
+        database.execute("create trigger at_checkpoint after insert on fanout.gate execute function record_level()");
         app.handler = event -> {
             String id = event.entity().id();
             app.jdbc.update("insert into durability values (?)", id);
