@@ -38,6 +38,18 @@ public interface DeliveryInterceptor {
      */
     default void check(List<String> projections) {}
 
+    /**
+     * Returns whether the current thread's transaction has callbacks that can act on its commit, such as an after-commit listener
+     * that sends a mail. The store then commits synchronously, so that a server crash cannot undo what they have seen. It calls
+     * this method inside the connection's {@code commit()}.
+     *
+     * @return false by default
+     * @since 0.8.0
+     */
+    default boolean hasCommitCallbacks() {
+        return false;
+    }
+
     /** The call of a projection. */
     @FunctionalInterface
     interface Work {

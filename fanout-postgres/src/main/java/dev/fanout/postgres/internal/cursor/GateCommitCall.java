@@ -9,12 +9,13 @@ import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.LogRecord;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 
 /** Writes a {@linkplain dev.fanout.spi.internal.GateCommits gate commit} and commits its transaction, in one round trip. */
 record GateCommitCall(StoreContext storeContext, Advance advance) {
 
-    /** Runs after the statement {@code opening}, whose parameter is the idle timeout. */
-    void run(Connection connection, String opening) throws SQLException {
+    /** Runs after the statement {@code opening}. */
+    void run(Connection connection, String opening, List<String> openingParameters) throws SQLException {
         if (advance.gates().size() > 1) {
             throw new IllegalArgumentException(
                     "a gate commit has one entity, not " + advance.gates().size());
@@ -22,8 +23,10 @@ record GateCommitCall(StoreContext storeContext, Advance advance) {
         long entity = advance.gates().keySet().stream().findFirst().orElse(-1L);
         LogRecord last = advance.last().orElse(null);
         try (NamedStatement call = storeContext.prepare(connection, opening, "cursor/commit-gate")) {
-            call.add(storeContext.idleTimeout())
-                    .set("resource", advance.lease().resource())
+            for (String parameter : openingParameters) {
+                call.add(parameter);
+            }
+            call.set("resource", advance.lease().resource())
                     .set("node", advance.lease().node())
                     .set("token", advance.lease().token())
                     .set("epoch", advance.attachment().epoch())

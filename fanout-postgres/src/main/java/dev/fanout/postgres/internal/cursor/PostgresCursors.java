@@ -63,7 +63,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Checkpoints commit asynchronously. A crash loses the most recent ones together with their gates, so those events
  * are delivered again. A transactional child's own rows are in the same transactions and are lost with them. The
- * exception is a delivery that appended events: it commits synchronously ({@code end-delivery.sql}).
+ * exception is a delivery that appended events or has {@linkplain DeliveryInterceptor#hasCommitCallbacks callbacks}: it commits
+ * synchronously ({@code end-delivery.sql}).
  */
 public final class PostgresCursors implements Cursors<Connection> {
 
@@ -196,7 +197,8 @@ public final class PostgresCursors implements Cursors<Connection> {
     public void advance(Advance advance) {
         if (GateCommits.isGateCommit(advance)) {
             connectionRunner.transaction("raising a gate", connection -> {
-                new GateCommitCall(storeContext, advance).run(connection, "jdbc/begin-engine");
+                new GateCommitCall(storeContext, advance)
+                        .run(connection, "jdbc/begin-engine", List.of(storeContext.idleTimeout()));
                 return advance;
             });
             return;
@@ -387,15 +389,16 @@ public final class PostgresCursors implements Cursors<Connection> {
             Advance advance,
             Duration timeout) {
         keepAlive.close();
+        boolean hasCallbacks = interceptor != null && interceptor.hasCommitCallbacks();
+        List<String> parameters = List.of(String.valueOf(hasCallbacks), storeContext.idleTimeout());
         boolean wasClosed = false;
         try {
             wasClosed = keepAlive.hasFailed() || connection.isClosed();
             limit.useForEngine();
             if (GateCommits.isGateCommit(advance)) {
-                new GateCommitCall(storeContext, advance).run(connection, "cursor/end-delivery");
+                new GateCommitCall(storeContext, advance).run(connection, "cursor/end-delivery", parameters);
             } else {
-                new FullCheckpointCall(storeContext, advance)
-                        .run(connection, "cursor/end-delivery", List.of(storeContext.idleTimeout()), 4);
+                new FullCheckpointCall(storeContext, advance).run(connection, "cursor/end-delivery", parameters, 4);
             }
         } catch (SQLException e) {
             throw translateFailure(e, wasClosed, keepAlive, timeout);

@@ -82,6 +82,30 @@ class PhantomEventTest {
     }
 
     @Test
+    void an_event_emitted_by_a_deferred_trigger_is_durable_before_it_is_delivered() throws SQLException {
+        database.execute(Applied.TABLE);
+        database.execute("""
+                create function issue() returns trigger language plpgsql as $$ begin
+                  perform fanout.emit('invoice', 'i', 'invoice.issued', '{}');
+                  return null;
+                end $$""");
+        database.execute("create constraint trigger issue after insert on applied initially deferred"
+                + " for each row execute function issue()");
+        try (Fanout<Connection> fanout = withExternal(engine("fanout"))
+                .child("applied", child -> child.of(Engines.STREAM).transactional(new Applied(event -> {})))
+                .build()) {
+            fanout.start();
+            appendAndFlush(fanout);
+            external.awaitLine("i", 1);
+            crash(fanout);
+        }
+        server.restart();
+
+        assertThat(database.column("select id from fanout.entity where type = 'invoice'"))
+                .containsExactly("i");
+    }
+
+    @Test
     void a_delivery_that_appends_nothing_stays_asynchronous() throws SQLException {
         database.execute(Applied.TABLE);
         try (Fanout<Connection> fanout = engine("fanout")
