@@ -4,7 +4,6 @@ package dev.fanout.spring.boot.autoconfigure;
 import dev.fanout.Fanout;
 import dev.fanout.spring.boot.EventAppender;
 import dev.fanout.spring.boot.internal.DataSourceSelection;
-import dev.fanout.spring.boot.internal.FanoutProperties.Publish;
 import dev.fanout.spring.boot.internal.append.PublishedEventListener;
 import dev.fanout.spring.boot.internal.append.TransactionTracker;
 import dev.fanout.spring.boot.internal.append.TransactionalEventAppender;
@@ -17,11 +16,10 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Role;
-import org.springframework.core.env.Environment;
 
 /** Provides the {@link EventAppender} and appends published events through it. */
 @AutoConfiguration(after = FanoutAutoConfiguration.class)
@@ -32,16 +30,17 @@ public final class FanoutAppenderAutoConfiguration {
 
     FanoutAppenderAutoConfiguration() {}
 
+    /**
+     * Created first, the listener is destroyed last. Once Spring has removed it, a transaction would commit without its events.
+     *
+     * <p>Neither bean may look up anything by type, even through a parameter. That would create the application's factory beans
+     * before the post-processors that inject their fields.
+     */
     @Bean
+    @DependsOn("fanoutPublishedEventListener")
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static TransactionTracker fanoutTransactionTracker(
-            Environment environment, ObjectProvider<PublishedEventListener> listener) {
-        // Created first, the listener is destroyed last. Once Spring has removed it, a transaction would commit without
-        // its events.
-        listener.getIfUnique();
-        Publish publish =
-                Binder.get(environment).bind("fanout.publish", Publish.class).orElse(Publish.IMMEDIATE);
-        return new TransactionTracker(publish == Publish.AT_COMMIT);
+    static TransactionTracker fanoutTransactionTracker() {
+        return new TransactionTracker();
     }
 
     @Bean
@@ -56,7 +55,7 @@ public final class FanoutAppenderAutoConfiguration {
     @ConditionalOnMissingBean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static PublishedEventListener fanoutPublishedEventListener(
-            ObjectProvider<EventAppender> appender, ListableBeanFactory beans) {
-        return new PublishedEventListener(appender::getObject, () -> DataSourceSelection.select(beans));
+            ObjectProvider<EventAppender> appender, ObjectProvider<ListableBeanFactory> beans) {
+        return new PublishedEventListener(appender::getObject, () -> DataSourceSelection.select(beans.getObject()));
     }
 }

@@ -14,6 +14,7 @@ import dev.fanout.spring.boot.internal.handlers.UncalledListeners;
 import dev.fanout.spring.boot.internal.sinks.ConfiguredSink;
 import dev.fanout.spring.boot.internal.sinks.EarlyMappingUpdate;
 import dev.fanout.spring.boot.internal.transaction.HibernateWarnings;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -54,11 +55,13 @@ public final class FanoutHandlersAutoConfiguration {
         return registry;
     }
 
+    /** A post-processor takes only providers. Any other parameter would create the application's factory beans too early. */
     @Bean
     @ConditionalOnClass(name = EarlyMappingUpdate.SINK)
-    static EarlyMappingUpdate fanoutEarlyMappingUpdate(ConfigurableListableBeanFactory factory) {
+    static EarlyMappingUpdate fanoutEarlyMappingUpdate(
+            ObjectProvider<ConfigurableListableBeanFactory> factory, ObjectProvider<HandlerRegistry> registry) {
         return new EarlyMappingUpdate(
-                factory, () -> factory.getBean(HandlerRegistry.class).sinks());
+                factory::getObject, () -> registry.getObject().sinks());
     }
 
     @Bean

@@ -4,20 +4,27 @@ package dev.fanout.spring.boot.internal.append;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.FlushModeType;
 import jakarta.persistence.LockModeType;
+import org.hibernate.HibernateException;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.resource.transaction.spi.TransactionCoordinator;
+import org.hibernate.resource.transaction.spi.TransactionObserver;
+import org.jspecify.annotations.Nullable;
 import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.dao.support.DataAccessUtils;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.orm.jpa.JpaDialect;
 import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.orm.jpa.vendor.HibernateJpaDialect;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
-/** The JPA side of a live transaction. No other class of this package refers to JPA, which is optional. */
+/** The JPA side of a live transaction. JPA and Hibernate are optional, so their classes load only from here. */
 final class JpaTransaction {
 
     private final EntityManager entityManager;
     private final JpaDialect dialect;
+    private @Nullable HibernateFlusher flusher;
 
     private JpaTransaction(EntityManager entityManager, JpaDialect dialect) {
         this.entityManager = entityManager;
@@ -49,7 +56,27 @@ final class JpaTransaction {
     /** Writes pending changes, as JPA does before a query, so that their row locks precede the entity lock. */
     void autoFlush() {
         if (entityManager.getFlushMode() == FlushModeType.AUTO && !inLifecycleCallback()) {
-            translating(entityManager::flush);
+            translating(this::flush);
+        }
+    }
+
+    /** Runs the action inside the commit, after the provider's own flush. Returns false if the provider is not Hibernate. */
+    boolean afterCommitFlush(Runnable action) {
+        if (!(dialect instanceof HibernateJpaDialect)) {
+            return false;
+        }
+        CommitObserver.register(entityManager, action);
+        return true;
+    }
+
+    private void flush() {
+        if (flusher == null && dialect instanceof HibernateJpaDialect) {
+            flusher = new HibernateFlusher(entityManager);
+        }
+        if (flusher == null) {
+            entityManager.flush();
+        } else {
+            flusher.flush();
         }
     }
 
@@ -60,7 +87,7 @@ final class JpaTransaction {
                     + " call append there, or call appendFor from the service method");
         }
         translating(() -> {
-            entityManager.flush();
+            flush();
             Object managed = entityManager.contains(entity)
                     ? entity
                     : entityManager.find(ClassUtils.getUserClass(entity), idOf(entity));
@@ -96,5 +123,33 @@ final class JpaTransaction {
     private static boolean inLifecycleCallback() {
         return StackWalker.getInstance()
                 .walk(frames -> frames.anyMatch(frame -> frame.getClassName().startsWith("org.hibernate.event.")));
+    }
+
+    /** Observes one transaction. A session that is open in the view has more. */
+    private record CommitObserver(TransactionCoordinator coordinator, Runnable action) implements TransactionObserver {
+
+        static void register(EntityManager entityManager, Runnable action) {
+            TransactionCoordinator coordinator =
+                    entityManager.unwrap(SessionImplementor.class).getTransactionCoordinator();
+            coordinator.addObserver(new CommitObserver(coordinator, action));
+        }
+
+        @Override
+        public void afterBegin() {}
+
+        @Override
+        public void beforeCompletion() {
+            try {
+                action.run();
+            } catch (RuntimeException e) {
+                // After any other type, Spring reports an unknown outcome and skips the rollback listeners.
+                throw new HibernateException(e);
+            }
+        }
+
+        @Override
+        public void afterCompletion(boolean successful, boolean delayed) {
+            coordinator.removeObserver(this);
+        }
     }
 }

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.WeakHashMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -144,10 +145,28 @@ public final class LiveTransaction implements TransactionSynchronization, Priori
                                 && TransactionSynchronizationManager.hasResource(new Key(other)));
     }
 
-    /** Writes the pending events, with those that JPA's flush publishes. Any later event is appended at once. */
-    void writePending() {
+    /**
+     * Has the pending events written before the commit, with those that JPA's flush publishes. Any later event is appended at once.
+     *
+     * @param wrapped receives a failure inside Hibernate's commit, which Hibernate and Spring wrap in their own exceptions
+     */
+    void writeAtCommit(Consumer<RuntimeException> wrapped) {
+        Runnable write = () -> {
+            try {
+                writePending(false);
+            } catch (RuntimeException e) {
+                wrapped.accept(e);
+                throw e;
+            }
+        };
+        if (jpa == null || !jpa.afterCommitFlush(write)) {
+            writePending(!pending.isEmpty());
+        }
+    }
+
+    private void writePending(boolean flush) {
         try {
-            if (jpa != null && !readOnly) {
+            if (jpa != null && flush) {
                 jpa.autoFlush();
             }
             deferring = false;

@@ -1,11 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.append;
 
+import dev.fanout.spring.boot.internal.FanoutProperties.Publish;
 import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Map;
+import java.util.WeakHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.EnvironmentAware;
 import org.springframework.core.PriorityOrdered;
+import org.springframework.core.env.Environment;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -19,7 +27,7 @@ import org.springframework.util.ReflectionUtils;
  * Adds a listener to every JDBC and JPA transaction manager bean, before the manager begins its first transaction. It
  * depends on no bean, so it causes no early initialization.
  */
-public final class TransactionTracker implements BeanPostProcessor, PriorityOrdered {
+public final class TransactionTracker implements BeanPostProcessor, EnvironmentAware, PriorityOrdered {
 
     private static final boolean JPA_PRESENT = isPresent("org.springframework.orm.jpa.JpaTransactionManager")
             && isPresent("jakarta.persistence.EntityManager");
@@ -31,15 +39,15 @@ public final class TransactionTracker implements BeanPostProcessor, PriorityOrde
                     "isActive")
             : null;
 
-    private final boolean atCommit;
+    private boolean atCommit;
 
-    /**
-     * Creates the post-processor.
-     *
-     * @param atCommit whether published events wait for the commit
-     */
-    public TransactionTracker(boolean atCommit) {
-        this.atCommit = atCommit;
+    /** Creates the post-processor. */
+    public TransactionTracker() {}
+
+    @Override
+    public void setEnvironment(Environment environment) {
+        atCommit = Binder.get(environment).bind("fanout.publish", Publish.class).orElse(Publish.IMMEDIATE)
+                == Publish.AT_COMMIT;
     }
 
     static boolean inTestTransaction() {
@@ -64,7 +72,7 @@ public final class TransactionTracker implements BeanPostProcessor, PriorityOrde
     }
 
     private static void onBegin(ConfigurableTransactionManager manager, Consumer<TransactionExecution> action) {
-        manager.addListener(new TransactionExecutionListener() {
+        addListener(manager, new TransactionExecutionListener() {
             @Override
             public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
                 if (failure == null && transaction.isNewTransaction()) {
@@ -74,12 +82,22 @@ public final class TransactionTracker implements BeanPostProcessor, PriorityOrde
         });
     }
 
+    /** The application may have set an immutable list. */
+    private static void addListener(ConfigurableTransactionManager manager, TransactionExecutionListener listener) {
+        try {
+            manager.addListener(listener);
+        } catch (UnsupportedOperationException immutable) {
+            manager.setTransactionExecutionListeners(new ArrayList<>(manager.getTransactionExecutionListeners()));
+            manager.addListener(listener);
+        }
+    }
+
     @Override
     public Object postProcessAfterInitialization(Object bean, String beanName) {
         if (bean instanceof ConfigurableTransactionManager manager) {
             track(manager);
             if (atCommit && manager instanceof PlatformTransactionManager) {
-                manager.addListener(new AtCommit());
+                addListener(manager, new AtCommit());
             }
         }
         return bean;
@@ -93,6 +111,9 @@ public final class TransactionTracker implements BeanPostProcessor, PriorityOrde
     /** Spring calls a manager's listeners after all synchronizations, and so after every before-commit event listener. */
     private static final class AtCommit implements TransactionExecutionListener {
 
+        private final Map<TransactionExecution, RuntimeException> failures =
+                Collections.synchronizedMap(new WeakHashMap<>());
+
         @Override
         public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
             ifNew(transaction, LiveTransaction::deferUntilCommit);
@@ -100,7 +121,16 @@ public final class TransactionTracker implements BeanPostProcessor, PriorityOrde
 
         @Override
         public void beforeCommit(TransactionExecution transaction) {
-            ifNew(transaction, LiveTransaction::writePending);
+            ifNew(transaction, live -> live.writeAtCommit(failure -> failures.put(transaction, failure)));
+        }
+
+        /** Gives the caller the append's own exception, instead of a {@code JpaSystemException}. */
+        @Override
+        public void afterRollback(TransactionExecution transaction, @Nullable Throwable rollbackFailure) {
+            RuntimeException failure = failures.remove(transaction);
+            if (failure != null) {
+                throw failure;
+            }
         }
 
         private static void ifNew(TransactionExecution transaction, Consumer<LiveTransaction> action) {

@@ -33,7 +33,7 @@ public final class EarlyMappingUpdate implements InstantiationAwareBeanPostProce
             "liquibase.integration.spring.SpringLiquibase",
             "org.springframework.boot.sql.init.AbstractScriptDatabaseInitializer");
 
-    private final ConfigurableListableBeanFactory beans;
+    private final Supplier<ConfigurableListableBeanFactory> factory;
     private final Supplier<List<ConfiguredSink>> configured;
     private final AtomicBoolean migrating = new AtomicBoolean();
     private final Set<ManagedStore> updated = ConcurrentHashMap.newKeySet();
@@ -41,11 +41,12 @@ public final class EarlyMappingUpdate implements InstantiationAwareBeanPostProce
     /**
      * Creates no bean.
      *
-     * @param beans the application's beans
+     * @param factory supplies the application's beans
      * @param configured supplies the sinks of the properties
      */
-    public EarlyMappingUpdate(ConfigurableListableBeanFactory beans, Supplier<List<ConfiguredSink>> configured) {
-        this.beans = beans;
+    public EarlyMappingUpdate(
+            Supplier<ConfigurableListableBeanFactory> factory, Supplier<List<ConfiguredSink>> configured) {
+        this.factory = factory;
         this.configured = configured;
     }
 
@@ -67,6 +68,7 @@ public final class EarlyMappingUpdate implements InstantiationAwareBeanPostProce
     }
 
     private void update() {
+        ConfigurableListableBeanFactory beans = factory.get();
         // A test has yet to check whose index it is.
         if (beans.containsBean("fanoutTester")
                 || beans.getBean(FanoutProperties.class).appendOnly()) {

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.append;
+
+import static org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer.UNFETCHED_PROPERTY;
+
+import jakarta.persistence.EntityManager;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.hibernate.SessionEventListener;
+import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.type.BasicType;
+import org.hibernate.type.CompositeType;
+import org.hibernate.type.Type;
+import org.hibernate.type.descriptor.java.spi.FormatMapperBasedJavaType;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Flushes a session so that the transaction's later flushes do not repeat its updates. Used by one thread, for one transaction.
+ *
+ * <p>Hibernate compares a converted or JSON attribute with a copy. If its class has no {@code equals}, the entity is dirty at every
+ * flush, and each flush that fanout adds would raise its version once more. While such an entity would store the same values, this
+ * class replaces its snapshot with its current state for the length of a flush. It leaves all other sessions and entities alone.
+ */
+@SuppressWarnings("serial") // a session does not serialize its listeners
+public final class HibernateFlusher implements SessionEventListener {
+
+    private final SessionImplementor session;
+    private final List<Object> dirtyAfterFlush = new ArrayList<>();
+    private final IdentityHashMap<Object[], Object[]> replacedSnapshots = new IdentityHashMap<>();
+    private boolean listening;
+
+    /**
+     * Creates the flusher.
+     *
+     * @param entityManager an entity manager of Hibernate
+     */
+    public HibernateFlusher(EntityManager entityManager) {
+        this.session = entityManager.unwrap(SessionImplementor.class);
+    }
+
+    /** Flushes the session, and keeps its entities managed. */
+    public void flush() {
+        session.flush();
+        dirtyAfterFlush.clear();
+        for (Map.Entry<Object, EntityEntry> managed :
+                session.getPersistenceContextInternal().reentrantSafeEntityEntries()) {
+            Object[] snapshot = managed.getValue().getLoadedState();
+            var persister = managed.getValue().getPersister();
+            if (snapshot != null
+                    && !same(persister.getPropertyTypes(), snapshot, persister.getValues(managed.getKey()), false)) {
+                dirtyAfterFlush.add(managed.getKey());
+            }
+        }
+        if (!listening && !dirtyAfterFlush.isEmpty()) {
+            session.addEventListeners(this);
+            listening = true;
+        }
+    }
+
+    @Override
+    public void flushStart() {
+        for (Object entity : dirtyAfterFlush) {
+            EntityEntry entry = session.getPersistenceContextInternal().getEntry(entity);
+            Object[] snapshot = entry == null ? null : entry.getLoadedState();
+            if (entry != null && snapshot != null) {
+                Object[] state = entry.getPersister().getValues(entity);
+                if (same(entry.getPersister().getPropertyTypes(), snapshot, state, true)) {
+                    replacedSnapshots.putIfAbsent(snapshot, snapshot.clone());
+                    System.arraycopy(state, 0, snapshot, 0, state.length);
+                }
+            }
+        }
+    }
+
+    /** Restores the copies. Without them, Hibernate would miss a later change inside a value. */
+    @Override
+    public void flushEnd(int entities, int collections) {
+        replacedSnapshots.forEach((snapshot, copy) -> System.arraycopy(copy, 0, snapshot, 0, copy.length));
+        replacedSnapshots.clear();
+    }
+
+    @Override
+    public void partialFlushStart() {
+        flushStart();
+    }
+
+    @Override
+    public void partialFlushEnd(int entities, int collections) {
+        flushEnd(entities, collections);
+    }
+
+    @Override
+    public void transactionCompletion(boolean successful) {
+        dirtyAfterFlush.clear();
+    }
+
+    private static boolean same(Type[] types, Object[] first, Object[] second, boolean asStored) {
+        for (int i = 0; i < types.length; i++) {
+            if (!same(types[i], first[i], second[i], asStored)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    @SuppressWarnings("ReferenceEquality") // Hibernate compares associations and its marker by identity
+    private static boolean same(Type type, @Nullable Object first, @Nullable Object second, boolean asStored) {
+        if (first == second) {
+            return true;
+        }
+        if (first == null
+                || second == null
+                || first == UNFETCHED_PROPERTY
+                || second == UNFETCHED_PROPERTY
+                || type.isAssociationType()) {
+            return false;
+        }
+        if (type instanceof CompositeType parts) {
+            return same(parts.getSubtypes(), parts.getPropertyValues(first), parts.getPropertyValues(second), asStored);
+        }
+        return type.isSame(first, second)
+                || (asStored
+                        && type instanceof BasicType<?> basic
+                        && Objects.deepEquals(stored(basic, first), stored(basic, second)));
+    }
+
+    @SuppressWarnings("unchecked") // the relational value has the JDBC side's type
+    private static @Nullable Object stored(BasicType<?> type, Object value) {
+        Object relational = type.convertToRelationalValue(value);
+        return relational != null && type.getJdbcJavaType() instanceof FormatMapperBasedJavaType<?> json
+                ? ((FormatMapperBasedJavaType<Object>) json).toString(relational)
+                : relational;
+    }
+}
