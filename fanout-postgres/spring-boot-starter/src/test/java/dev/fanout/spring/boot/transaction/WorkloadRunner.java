@@ -95,6 +95,7 @@ final class WorkloadRunner implements AutoCloseable {
         Application.createTables(database);
         database.execute("create table written (what text); create table outside (what text);"
                 + " create table started (at timestamptz, pid int)");
+        database.execute(Ledger.TABLE);
         pool = database.pool(20);
         hibernate.setDataSource(pool);
         hibernate.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
@@ -157,7 +158,7 @@ final class WorkloadRunner implements AutoCloseable {
     }
 
     /** Uses new entities, because an earlier run may have parked an event. */
-    private static void deliver(ApplicationContext context, List<Numbered> backlog) throws Exception {
+    static void deliver(ApplicationContext context, List<Numbered> backlog) throws Exception {
         @SuppressWarnings("unchecked")
         Fanout<Connection> fanout = context.getBean(Fanout.class);
         List<Append> appends = backlog.stream()

@@ -2,12 +2,17 @@
 package dev.fanout.spring.boot.internal.transaction;
 
 import java.sql.Connection;
-import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 
 /** Makes a transaction manager begin its next transaction on a given connection, instead of one from the pool. */
 interface ConnectionBinder {
 
-    PlatformTransactionManager manager();
+    AbstractPlatformTransactionManager manager();
+
+    /** Returns whether the application has callbacks in the current thread's transaction. */
+    default boolean hasCallbacks() {
+        return CommitCallbacks.inSpring(manager());
+    }
 
     /** Binds the connection to the current thread until the result is closed. */
     Binding bind(Connection connection);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.transaction;
 
+import dev.fanout.spring.boot.internal.append.HibernateFlusher;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import java.sql.Connection;
@@ -37,6 +38,14 @@ record HibernateBinder(JpaTransactionManager manager) implements ConnectionBinde
         return new BoundSession(factory, session);
     }
 
+    @Override
+    public boolean hasCallbacks() {
+        return CommitCallbacks.inSpring(manager)
+                || (TransactionSynchronizationManager.getResource(manager.getResourceFactory())
+                                instanceof EntityManagerHolder holder
+                        && CommitCallbacks.InHibernate.exist(holder.getEntityManager()));
+    }
+
     /** Limits Hibernate's own statements, such as those of a flush, if the resource holds a session. */
     static void applyTimeout(Object resource, int seconds) {
         if (resource instanceof EntityManagerHolder holder) {
@@ -51,12 +60,14 @@ record HibernateBinder(JpaTransactionManager manager) implements ConnectionBinde
 
         private final EntityManagerFactory factory;
         private final EntityManager session;
+        private final HibernateFlusher flusher;
         private List<TransactionSynchronization> initialCallbacks = List.of();
         private boolean keepEntities;
 
         BoundSession(EntityManagerFactory factory, EntityManager session) {
             this.factory = factory;
             this.session = session;
+            this.flusher = new HibernateFlusher(session);
         }
 
         @Override
@@ -71,7 +82,7 @@ record HibernateBinder(JpaTransactionManager manager) implements ConnectionBinde
          */
         @Override
         public void afterEvent() {
-            session.flush();
+            flusher.flush();
             keepEntities = keepEntities
                     || TransactionSynchronizationManager.getSynchronizations().stream()
                             .anyMatch(this::mayUseEntities);
@@ -82,7 +93,7 @@ record HibernateBinder(JpaTransactionManager manager) implements ConnectionBinde
 
         @Override
         public void flush() {
-            session.flush();
+            flusher.flush();
         }
 
         private boolean mayUseEntities(TransactionSynchronization callback) {

@@ -88,6 +88,11 @@ public final class SpringDeliveryInterceptor implements DeliveryInterceptor {
         }
     }
 
+    @Override
+    public boolean hasCommitCallbacks() {
+        return Objects.requireNonNull(binder).hasCallbacks();
+    }
+
     /**
      * Flushes the thread's delivery after a successful call, and returns the outcome. JPA's auditing needs the context from
      * the event's headers, which ends before the flush between events.
@@ -133,7 +138,7 @@ public final class SpringDeliveryInterceptor implements DeliveryInterceptor {
     }
 
     /** Runs last. The JDBC manager would commit a transaction that a before-commit callback marked rollback-only. */
-    private record RollbackOnlyGuard(TransactionStatus status) implements TransactionSynchronization {
+    record RollbackOnlyGuard(TransactionStatus status) implements TransactionSynchronization {
 
         @Override
         public void beforeCommit(boolean readOnly) {
