@@ -123,16 +123,17 @@ class FlushComparisonTest {
         };
         Runnable afterCall = () -> {
             Ledger ledger = handled.remove(Thread.currentThread());
-            if (ledger != null) {
+            if (ledger != null && ledger.id == 1) {
                 ledger.details.embedded.text = "interceptor";
             }
         };
 
         handle(withHeader(application(Shared.class, List.of(handler, handler)), afterCall), 2);
 
-        assertThat(database.column(
-                        "select concat_ws(' ', converted, embedded, json ->> 'text') from ledger where id < 2"))
-                .containsExactly("handler interceptor listener", "handler interceptor listener");
+        assertThat(
+                        database.column(
+                                "select concat_ws(' ', converted, embedded, json ->> 'text') from ledger where id < 2 order by id"))
+                .containsExactly("handler  listener", "handler interceptor listener");
     }
 
     @Test

@@ -19,7 +19,7 @@ import org.hibernate.type.descriptor.java.spi.FormatMapperBasedJavaType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Flushes a session so that the transaction's later flushes do not repeat its updates. Used by one thread, for one transaction.
+ * Flushes a session so that the transaction's later flushes do not repeat its updates.
  *
  * <p>Hibernate compares a converted or JSON attribute with a copy. If its class has no {@code equals}, the entity is dirty at every
  * flush, and each flush that fanout adds would raise its version once more. While such an entity would store the same values, this
@@ -28,36 +28,42 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("serial") // a session does not serialize its listeners
 public final class HibernateFlusher implements SessionEventListener {
 
+    /** The session property that holds its listener. A second one would take the first one's replacement for the snapshot. */
+    private static final String PROPERTY = HibernateFlusher.class.getName();
+
     private final SessionImplementor session;
-    private final List<Object> dirtyAfterFlush = new ArrayList<>();
     private final IdentityHashMap<Object[], Object[]> replacedSnapshots = new IdentityHashMap<>();
-    private boolean listening;
+    private List<Object> dirtyAfterFlush = List.of();
+
+    private HibernateFlusher(SessionImplementor session) {
+        this.session = session;
+        session.setProperty(PROPERTY, this);
+        session.addEventListeners(this);
+    }
 
     /**
-     * Creates the flusher.
+     * Flushes a session, and keeps its entities managed.
      *
      * @param entityManager an entity manager of Hibernate
      */
-    public HibernateFlusher(EntityManager entityManager) {
-        this.session = entityManager.unwrap(SessionImplementor.class);
-    }
-
-    /** Flushes the session, and keeps its entities managed. */
-    public void flush() {
-        session.flush();
-        dirtyAfterFlush.clear();
+    public static void flush(EntityManager entityManager) {
+        entityManager.flush();
+        SessionImplementor session = entityManager.unwrap(SessionImplementor.class);
+        List<Object> dirty = new ArrayList<>();
         for (Map.Entry<Object, EntityEntry> managed :
                 session.getPersistenceContextInternal().reentrantSafeEntityEntries()) {
             Object[] snapshot = managed.getValue().getLoadedState();
             var persister = managed.getValue().getPersister();
             if (snapshot != null
                     && !same(persister.getPropertyTypes(), snapshot, persister.getValues(managed.getKey()), false)) {
-                dirtyAfterFlush.add(managed.getKey());
+                dirty.add(managed.getKey());
             }
         }
-        if (!listening && !dirtyAfterFlush.isEmpty()) {
-            session.addEventListeners(this);
-            listening = true;
+        if (!dirty.isEmpty()) {
+            HibernateFlusher listener = session.getProperties().get(PROPERTY) instanceof HibernateFlusher existing
+                    ? existing
+                    : new HibernateFlusher(session);
+            listener.dirtyAfterFlush = dirty;
         }
     }
 
@@ -95,7 +101,7 @@ public final class HibernateFlusher implements SessionEventListener {
 
     @Override
     public void transactionCompletion(boolean successful) {
-        dirtyAfterFlush.clear();
+        dirtyAfterFlush = List.of();
     }
 
     private static boolean same(Type[] types, Object[] first, Object[] second, boolean asStored) {

@@ -8,7 +8,6 @@ import org.hibernate.HibernateException;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.resource.transaction.spi.TransactionCoordinator;
 import org.hibernate.resource.transaction.spi.TransactionObserver;
-import org.jspecify.annotations.Nullable;
 import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.dao.support.DataAccessUtils;
 import org.springframework.orm.jpa.EntityManagerHolder;
@@ -24,7 +23,6 @@ final class JpaTransaction {
 
     private final EntityManager entityManager;
     private final JpaDialect dialect;
-    private @Nullable HibernateFlusher flusher;
 
     private JpaTransaction(EntityManager entityManager, JpaDialect dialect) {
         this.entityManager = entityManager;
@@ -70,13 +68,10 @@ final class JpaTransaction {
     }
 
     private void flush() {
-        if (flusher == null && dialect instanceof HibernateJpaDialect) {
-            flusher = new HibernateFlusher(entityManager);
-        }
-        if (flusher == null) {
-            entityManager.flush();
+        if (dialect instanceof HibernateJpaDialect) {
+            HibernateFlusher.flush(entityManager);
         } else {
-            flusher.flush();
+            entityManager.flush();
         }
     }
 

@@ -60,14 +60,12 @@ record HibernateBinder(JpaTransactionManager manager) implements ConnectionBinde
 
         private final EntityManagerFactory factory;
         private final EntityManager session;
-        private final HibernateFlusher flusher;
         private List<TransactionSynchronization> initialCallbacks = List.of();
         private boolean keepEntities;
 
         BoundSession(EntityManagerFactory factory, EntityManager session) {
             this.factory = factory;
             this.session = session;
-            this.flusher = new HibernateFlusher(session);
         }
 
         @Override
@@ -82,7 +80,7 @@ record HibernateBinder(JpaTransactionManager manager) implements ConnectionBinde
          */
         @Override
         public void afterEvent() {
-            flusher.flush();
+            HibernateFlusher.flush(session);
             keepEntities = keepEntities
                     || TransactionSynchronizationManager.getSynchronizations().stream()
                             .anyMatch(this::mayUseEntities);
@@ -93,7 +91,7 @@ record HibernateBinder(JpaTransactionManager manager) implements ConnectionBinde
 
         @Override
         public void flush() {
-            flusher.flush();
+            HibernateFlusher.flush(session);
         }
 
         private boolean mayUseEntities(TransactionSynchronization callback) {
