@@ -290,12 +290,7 @@ final class UnreadProperties<P> {
         if (OriginalPayload.scalars(now.get(key)).isEmpty()) {
             return inputs.contains(key) && difference.removes(old.get(key));
         }
-        // An upcaster may rename a property and leave the old one, which the class no longer knows.
-        boolean copied = !old.containsKey(key)
-                && old.entrySet().stream()
-                        .filter(one -> !inputs.contains(one.getKey()) && !outputs.contains(one.getKey()))
-                        .anyMatch(one -> one.getValue().equals(now.get(key)));
-        return !copied && (inputs.contains(key) || !outputs.contains(key)) && difference.adds(now.get(key));
+        return (inputs.contains(key) || !outputs.contains(key)) && difference.adds(now.get(key));
     }
 
     private List<?> changes(Map<?, ?> old, Map<?, ?> now, UnaryOperator<String> names) {

@@ -123,7 +123,6 @@ class MovedValuesTest {
                 {'sum':5,@} | {'total':5,@}
                 {'sum':5.50,@} | {@,'total':5.5}
                 {'sum':1234567890.12345678901234567890,@} | {'total':1234567890.12345678901234567890,@}
-                {'sum':5,@} | {'sum':5,'total':5,@}
                 {'sum':5,'off':5,@} | {'total':5,'discount':5,@}
                 {'sum':5,'fax':'1',@} | {'total':5,@}
                 {'sum':5,'currency':null,@} | {'total':5,'customer':null,@}
@@ -173,6 +172,7 @@ class MovedValuesTest {
                 {'sum':5,'discount':2,'old':4,@} | {'total':5,'discount':4,@} | 6
                 {'total':5,'discount':2,@} | {'total':2,'discount':5,@} | -1
                 {'total':5,'discount':2,'unit':'EUR',@} | {'total':2,'discount':5,'currency':'EUR',@} | -1
+                {'total':5,'gift':true,@} | {'total':5,'gift':true,'express':true,@} | 110
                 {'sum':5,'paid':true,@} | {'total':5,'paid':true,'express':true,@} | 110
                 {'lines':[{'name':'Bo'},{'name':'Al'}],'sum':5,@} | {'items':[{'name':'Bo'}],'total':5,@} | 11
                 {'lines':[{'name':'Bo'}],'sum':5,@} | {'items':[],'total':5,@} | 10
@@ -201,6 +201,14 @@ class MovedValuesTest {
         Upcaster add = Upcaster.ofMap("sent", 1, order -> order.put("currency", "EUR"));
 
         assertThat(upcast(codec, json("{'sum':5,@}"), add, RENAME).as(Order.class))
+                .extracting("day", "shipped")
+                .containsExactly(DAY, DAY);
+    }
+
+    @ParameterizedTest
+    @MethodSource("codecs")
+    void aCopiedValueKeepsEveryDate(Codec codec) {
+        assertThat(decode(codec, "{'sum':5,@}", "{'sum':5,'total':5,@}", Order.class))
                 .extracting("day", "shipped")
                 .containsExactly(DAY, DAY);
     }
