@@ -2,6 +2,12 @@
 package dev.fanout.spi.internal;
 
 import java.util.Arrays;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.regex.Pattern;
 
 /**
  * A thread that knows whether application code has noticed fanout's interrupt. Such code may return normally with half of
@@ -9,8 +15,7 @@ import java.util.Arrays;
  * and its result stands.
  *
  * <p>Code has noticed the interrupt if it has cleared the flag, set it again or read it, or if the interrupt has closed
- * its channel. That includes code that finished its work all the same, as after {@code CompletableFuture.join}. Its call
- * is repeated.
+ * its channel. That includes code that finished its work all the same, whose call is then repeated.
  */
 public final class CallThread extends Thread {
 
@@ -19,6 +24,17 @@ public final class CallThread extends Thread {
         SENT,
         NOTICED
     }
+
+    /** Code that puts the flag aside and always finishes its work: class loading, locks, joins and logging. */
+    private static final Pattern UNINTERRUPTIBLE = Pattern.compile(
+            "java\\.lang\\.ClassLoader#|java\\.util\\.concurrent\\.(locks\\.|CompletableFuture#waitingGet)"
+                    + "|ch\\.qos\\.logback\\.|org\\.apache\\.logging\\.");
+
+    /** An interrupt ends a blocking read or write of a channel with an {@code IOException}, and leaves the flag set. */
+    private static final Pattern CHANNEL = Pattern.compile("sun\\.nio\\.ch\\.\\w+ChannelImpl#");
+
+    private static final Set<Class<?>> LOCKS =
+            Set.of(ReentrantLock.class, ReentrantReadWriteLock.class, Semaphore.class);
 
     private volatile Interrupt interrupt = Interrupt.NONE;
 
@@ -34,6 +50,13 @@ public final class CallThread extends Thread {
         } else {
             thread.interrupt();
         }
+    }
+
+    /** Returns whether a thread waits for a monitor, a lock or a semaphore, which another call may hold. */
+    public static boolean waitsForLock(Thread thread) {
+        Object blocker = LockSupport.getBlocker(thread);
+        return thread.getState() == State.BLOCKED
+                || (blocker != null && LOCKS.contains(blocker.getClass().getNestHost()));
     }
 
     /** Returns whether the current thread's call has noticed an interrupt so far. False on another kind of thread. */
@@ -59,15 +82,14 @@ public final class CallThread extends Thread {
 
     private void send() {
         // A second interrupt would hide that the flag was cleared.
-        interrupt = interrupt == Interrupt.NONE && !isInChannel() ? Interrupt.SENT : Interrupt.NOTICED;
+        interrupt = interrupt == Interrupt.NONE && !isIn(CHANNEL) ? Interrupt.SENT : Interrupt.NOTICED;
         super.interrupt();
     }
 
-    /** An interrupt ends a blocking read or write of a channel with an {@code IOException}, and leaves the flag set. */
-    private boolean isInChannel() {
+    private boolean isIn(Pattern code) {
         return Arrays.stream(getStackTrace())
-                .map(StackTraceElement::getClassName)
-                .anyMatch(name -> name.startsWith("sun.nio.ch.") && name.endsWith("ChannelImpl"));
+                .anyMatch(frame -> code.matcher(frame.getClassName() + "#" + frame.getMethodName())
+                        .lookingAt());
     }
 
     private boolean noticed() {
@@ -76,7 +98,7 @@ public final class CallThread extends Thread {
 
     @Override
     public void interrupt() {
-        if (interrupt == Interrupt.SENT) {
+        if (interrupt == Interrupt.SENT && !(equals(currentThread()) && isIn(UNINTERRUPTIBLE))) {
             interrupt = Interrupt.NOTICED;
         }
         super.interrupt();
@@ -85,7 +107,7 @@ public final class CallThread extends Thread {
     @Override
     public boolean isInterrupted() {
         boolean isSet = super.isInterrupted();
-        if (isSet && interrupt == Interrupt.SENT && equals(currentThread())) {
+        if (isSet && interrupt == Interrupt.SENT && equals(currentThread()) && !isIn(UNINTERRUPTIBLE)) {
             interrupt = Interrupt.NOTICED;
         }
         return isSet;

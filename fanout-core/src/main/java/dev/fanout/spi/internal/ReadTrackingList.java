@@ -55,8 +55,8 @@ public final class ReadTrackingList extends AbstractList<Event> implements Rando
      * among the events that it had read by then. Otherwise one of them may belong to the event that it gave up.
      */
     public boolean reportsInterrupt(List<? extends @Nullable Outcome> outcomes) {
-        return outcomes.stream()
-                .limit(readAtInterrupt.get())
-                .anyMatch(outcome -> outcome == null || !outcome.acknowledged());
+        int read = Math.min(readUpTo(), readAtInterrupt.get());
+        return outcomes.size() < read
+                || outcomes.stream().limit(read).anyMatch(outcome -> outcome == null || !outcome.acknowledged());
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.engine;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -30,6 +31,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -95,11 +97,13 @@ class InterruptedCallsTest {
         assertThat(done).containsSubsequence("1", "2", "3");
     }
 
-    @Test
-    void a_batch_that_reports_the_interrupt_keeps_its_earlier_events() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_batch_that_reports_the_interrupt_keeps_its_earlier_events(boolean asFailure) {
+        Outcome report = asFailure ? Outcome.failed(new InterruptedException()) : null;
         deliver(child -> child.projection(batches(event -> {
             Outcome outcome = Thread.currentThread().isInterrupted() ? null : work(event, GivesUp.RESTORES_THE_FLAG);
-            return Thread.currentThread().isInterrupted() ? Outcome.failed(new InterruptedException()) : outcome;
+            return Thread.currentThread().isInterrupted() ? report : outcome;
         })));
 
         assertThat(done).containsExactly("1", "2", "3");
@@ -119,6 +123,10 @@ class InterruptedCallsTest {
         Function<Event, Outcome> slow = event -> {
             if (event.version() == 2) {
                 readUntilTheSocketTimesOut();
+                // This clears the flag and sets it again, as loading a class and logging can.
+                new CompletableFuture<>()
+                        .completeOnTimeout(true, 10, MILLISECONDS)
+                        .join();
             }
             done.add(String.valueOf(event.version()));
             return Outcome.applied();
@@ -212,7 +220,7 @@ class InterruptedCallsTest {
 
             @Override
             public List<Outcome> apply(List<Event> batch) {
-                return batch.stream().map(handler).toList();
+                return batch.stream().map(handler).takeWhile(Objects::nonNull).toList();
             }
         };
     }
