@@ -6,6 +6,7 @@ import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.internal.CallThread;
 import dev.fanout.spi.internal.engine.SharedTransaction;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -25,7 +26,8 @@ import org.slf4j.LoggerFactory;
  * <p>A conflict is a cycle of lock waits, or a wait that may belong to a cycle which the server cannot see. A session of the
  * application may wait 400 ms for the transaction: it could be the handler's second connection, or a request, which the
  * server aborts if it finds a cycle after {@code deadlock_timeout}. A delivery, this one or one behind it, may wait for half
- * of the time after which it would fail: only application code, such as a monitor, could close that cycle.
+ * of the time after which it would fail: only application code could close that cycle. It too gets 400 ms while
+ * the handler waits for a Java lock, which that delivery may hold.
  */
 final class DeadlockGuard implements SharedTransaction, AutoCloseable {
 
@@ -46,6 +48,7 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
     private final Connection connection;
     private final BackendCancel cancel;
     private final ReadWriteLock steps = new ReentrantReadWriteLock();
+    private final Thread handlerThread = Thread.currentThread();
     private int pid;
     private long maxWaitMillis;
     private long sharedUntil;
@@ -131,6 +134,7 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
         try (NamedStatement query = storeContext.prepare(observer, "cursor/find-conflict")) {
             query.set("pid", pid)
                     .set("millis", maxWaitMillis)
+                    .set("waits_in_java", CallThread.waitsForLock(handlerThread))
                     .set("own_millis", storeContext.idleLimit().toMillis());
             return query.results().any();
         }

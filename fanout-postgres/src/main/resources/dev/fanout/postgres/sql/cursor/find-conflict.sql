@@ -1,5 +1,6 @@
 -- Returns a row if the backend :pid is in a cycle of lock waits, or if it or a session behind it has waited too long. A delivery
 -- may wait for the time that it declared in begin-delivery.sql, :pid at most :own_millis, and any other session :millis.
+-- While the handler of :pid waits for a Java lock (:waits_in_java), a delivery gets :millis too.
 -- A session that waits for a tuple lock of :pid is not behind it, because both queue for a row that a third one has locked.
 -- Ignores a session in await-turn.sql, which holds no lock that a delivery could need.
 -- Reads: pg_locks, once, so that a waiting delivery is seen with its declaration · Locks: nothing
@@ -16,7 +17,7 @@ with recursive locks as materialized (
 )
 select true
   from locks w
-  left join locks delivery on delivery.granted and delivery.pid = w.pid
+  left join locks delivery on delivery.granted and delivery.pid = w.pid and not :waits_in_java::boolean
  where not w.granted
    and (w.pid = :pid or w.pid in (select pid from behind))
    and (:pid in (select pid from behind)

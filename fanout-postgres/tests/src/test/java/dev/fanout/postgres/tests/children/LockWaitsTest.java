@@ -176,8 +176,8 @@ class LockWaitsTest {
     }
 
     @Test
-    void two_deliveries_that_deadlock_through_a_monitor_end_before_their_timeout() throws Exception {
-        settings = settings.handlerTimeout(Duration.ofSeconds(3));
+    void two_deliveries_that_deadlock_through_a_monitor_end_long_before_their_timeout() throws Exception {
+        settings = settings.handlerTimeout(Duration.ofHours(1));
         Object monitor = new Object();
         CountDownLatch mailShared = new CountDownLatch(1);
         Step enterMonitor = tx -> {
@@ -193,6 +193,26 @@ class LockWaitsTest {
             synchronized (monitor) {
                 update(tx, "mail");
             }
+            return Outcome.applied();
+        });
+
+        assertThat(conflicts).containsExactly("mail");
+    }
+
+    @Test
+    void two_deliveries_that_deadlock_through_a_latch_end_before_their_timeout() throws Exception {
+        settings = settings.handlerTimeout(Duration.ofSeconds(3));
+        CountDownLatch mailShared = new CountDownLatch(1);
+        CountDownLatch updated = new CountDownLatch(1);
+        Step awaitUpdate = tx -> {
+            mailShared.countDown();
+            updated.await();
+        };
+
+        deliverBeside(awaitUpdate, (event, tx) -> {
+            mailShared.await();
+            update(tx, "mail");
+            updated.countDown();
             return Outcome.applied();
         });
 
