@@ -131,8 +131,27 @@ class PoolLimitTest {
         assertThat(app.longestRequestWait()).isZero();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {2, 10})
+    void handlers_that_hang_with_all_connections_but_one_do_not_stop_another(int size) {
+        app.close();
+        app = new PooledApplication(1, size);
+        for (int i = 1; i < size; i++) {
+            app.handler(Kind.PLAIN, 1, () -> app.query(600_000));
+        }
+        Handler healthy = app.handler(Kind.PLAIN, 8, () -> {
+            app.sleep(500);
+            app.query(10);
+        });
+        app.start(Settings.defaults(), 1);
+        app.append(20);
+        app.pass(6 * SECOND);
+
+        assertThat(healthy.handled).isEqualTo(20);
+    }
+
     @Test
-    void a_call_that_holds_a_lock_which_the_others_need_gets_a_spare_connection_in_the_end() {
+    void a_call_whose_result_the_others_await_gets_a_spare_connection_in_the_end() {
         int[] started = {0};
         boolean[] locked = {false};
         app.handler(Kind.PLAIN, 9, () -> {

@@ -193,6 +193,39 @@ class SharedPoolTest {
         });
     }
 
+    @Test
+    void a_call_that_owns_the_lock_for_which_the_others_wait_gets_a_spare_connection() {
+        Object cache = new Object();
+        CountDownLatch locked = new CountDownLatch(1);
+        CountDownLatch holding = new CountDownLatch(2);
+        Work work = handler -> {
+            if (handler.equals("mail")) {
+                return;
+            }
+            if (calls.incrementAndGet() == 1) {
+                synchronized (cache) {
+                    locked.countDown();
+                    holding.await();
+                    jdbc.execute("select 1");
+                }
+            } else {
+                locked.await();
+                transaction.executeWithoutResult(status -> {
+                    holding.countDown();
+                    synchronized (cache) {
+                        jdbc.execute("select 1");
+                    }
+                });
+            }
+            done.incrementAndGet();
+        };
+        runner(4, 2, work).run(context -> {
+            place(context, 3);
+
+            await().atMost(Duration.ofSeconds(25)).until(() -> done.get() == 3);
+        });
+    }
+
     private ApplicationContextRunner runner(int size, int handlers, Work work) {
         pool = database.pool(size);
         pool.setConnectionTimeout(10_000);
