@@ -95,6 +95,26 @@ public interface Children<T> {
     record ParkedReview(long entities, long events, String token) {}
 
     /**
+     * The result of {@link #discardEvent}. Only {@link #DISCARDED} changes anything.
+     *
+     * @since 0.8.0
+     */
+    enum DiscardResult {
+        /** The child has given the event up, now or earlier, and continues with the entity's later events. */
+        DISCARDED,
+        /** The child has applied this version of the entity, or a later one. */
+        APPLIED,
+        /** This version is neither being retried, nor the one whose failure has parked the entity. */
+        NOT_FAILING,
+        /** The child is being rebuilt. */
+        REBUILDING,
+        /** The process that owns the entity's partition runs an earlier release. */
+        EARLIER_RELEASE,
+        /** No owner has answered in time: the child is paused, no process runs it, or a call has not returned. */
+        NO_ANSWER
+    }
+
+    /**
      * Attaches a child that this process declares. It starts at the tail of its stream, or at the beginning if declared
      * with {@link ChildSpec#fromBeginning()}. Its gate starts empty, and it does not catch up on events published while
      * it was detached unless it starts at the beginning.
@@ -273,6 +293,24 @@ public interface Children<T> {
      * @throws UnknownChildException if the child does not exist or is detached
      */
     boolean discard(String child, EntityRef entity);
+
+    /**
+     * Gives up exactly one event that is being retried or has parked its entity, and counts it as discarded. The entity's
+     * later events then continue in order. A rebuild delivers the event again.
+     *
+     * <p>The partition's owner decides between two calls of the entity, and this method waits for its answer.
+     *
+     * @param child the child's name
+     * @param entity the entity
+     * @param version the version of the event that fails
+     * @param timeout how long to wait for the owner, after which the request is withdrawn
+     * @return whether the event was given up, or why not
+     * @throws UnknownChildException if the child does not exist or is detached
+     * @since 0.8.0
+     */
+    default DiscardResult discardEvent(String child, EntityRef entity, long version, Duration timeout) {
+        throw new UnsupportedOperationException("this implementation cannot discard a single event");
+    }
 
     /**
      * Requests that all of a child's parked events be discarded and counted. Later events are delivered normally.

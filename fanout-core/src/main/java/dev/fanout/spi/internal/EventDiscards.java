@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spi.internal;
+
+import dev.fanout.EntityRef;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Lease;
+import java.util.List;
+
+/**
+ * Stores the requests to give up single events. Any process requests, and the partition's owner accepts or removes the
+ * request. An accepted one stays for the attachment's epoch, because a later owner may read the event again.
+ */
+public interface EventDiscards {
+
+    /** A request for the owner of a partition. */
+    record Discard(long entityNo, EntityRef entity, long version, int partition, boolean accepted) {}
+
+    /**
+     * Stores a request unless it exists or the entity is unknown, and notifies the nodes.
+     *
+     * @param resource the lease of the partition
+     * @return false, with nothing stored, if the lease's owner runs a release that would not answer
+     */
+    boolean request(Attachment attachment, int partition, String resource, EntityRef entity, long version);
+
+    /** Returns the open and the accepted requests of the attachment's epoch, by entity number and version. */
+    List<Discard> discards(Attachment attachment);
+
+    /** Accepts a request, and returns whether it is accepted. It is not if it was removed, or the lease is stale. */
+    boolean accept(Lease lease, Attachment attachment, Discard discard);
+
+    /** Removes a request, unless it is accepted. Returns whether it did. */
+    boolean remove(Attachment attachment, Discard discard);
+}
