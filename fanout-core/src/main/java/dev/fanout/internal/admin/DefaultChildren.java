@@ -207,6 +207,15 @@ public final class DefaultChildren<T> implements Children<T> {
     }
 
     @Override
+    public DiscardResult discardEvent(String child, EntityRef entity, long version, Duration timeout) {
+        if (version < 1) {
+            throw new IllegalArgumentException("an event's version is 1 or more, not " + version);
+        }
+        return new DiscardRequest(engine.store(), attached(child), Objects.requireNonNull(entity, "entity"), version)
+                .submit(Objects.requireNonNull(timeout, "timeout"));
+    }
+
+    @Override
     public long discard(String child) {
         return request(child, Optional.empty(), Wish.DISCARD);
     }

@@ -162,6 +162,26 @@ final class CursorFailures {
         return NextStep.after(length);
     }
 
+    /** Returns whether an event has failed and waits for its retry, alone or with the whole partition. */
+    boolean isRetrying(long entity, long version) {
+        return retryTracker.hasFailed(entity, version) || pausedBy.equals(Map.of(entity, version));
+    }
+
+    /** Ends the retries and the pause that an event has caused, if any. */
+    void endRetries(long entity, long version) {
+        if (isRetrying(entity, version)) {
+            endRetries(entity);
+        }
+    }
+
+    private void endRetries(long entity) {
+        retryTracker.drop(entity);
+        if (pausedBy.containsKey(entity)) {
+            pausedBy = Map.of();
+            pacer.resume();
+        }
+    }
+
     /** Ends the retries and the pause that an erased event has caused, so that its tombstone does not wait. */
     void dropErased() {
         Map<Long, Long> failed = new HashMap<>(retryTracker.failedVersions());
@@ -171,11 +191,7 @@ final class CursorFailures {
         }
         delivery.store.erasureEvidence().erasedVersions(failed.keySet()).forEach((entity, erased) -> {
             if (failed.getOrDefault(entity, erased) < erased) {
-                retryTracker.drop(entity);
-                if (pausedBy.containsKey(entity)) {
-                    pausedBy = Map.of();
-                    pacer.resume();
-                }
+                endRetries(entity);
             }
         });
     }

@@ -140,8 +140,9 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         }
     }
 
-    /** Signals that a requeue or discard of parked events was requested. */
+    /** Signals that a requeue or a discard was requested. */
     public void parkedRequestArrived() {
+        delivery.discarded.request();
         redelivery.request();
         handle.signal();
     }
@@ -224,6 +225,9 @@ public final class CursorWorker<T> implements Worker, LogCache.CacheReader {
         }
         delivery.crashGuard.load();
         settle();
+        if (!pendingInvalidation.isRequested()) {
+            delivery.discarded.answer(failures, redelivery);
+        }
         Duration pause = pacer.remainingPause();
         if (!pause.isZero()) {
             checkpointer.flush();

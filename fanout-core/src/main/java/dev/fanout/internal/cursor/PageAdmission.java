@@ -82,6 +82,13 @@ final class PageAdmission {
             });
         }
         Map<Long, Disposition> rejected = new HashMap<>();
+        for (LogRecord record : chosen) {
+            // The event of a parked entity is counted as parked here, and as discarded when it is released.
+            if (delivery.discarded.contains(record)
+                    && !delivery.cursorState.gate(record.entityNo()).parked()) {
+                rejected.put(record.position(), Disposition.DISCARDED);
+            }
+        }
         ChildFilterRunner.FilterResult result = delivery.childFilterRunner.filter(chosen, rejected, unfiltered);
         List<LogRecord> examined = result.examined();
         DeferredEventException deferral = result.deferral();

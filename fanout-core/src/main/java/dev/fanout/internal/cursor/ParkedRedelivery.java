@@ -191,6 +191,9 @@ final class ParkedRedelivery {
      */
     private List<Slot> filter(List<LogRecord> events) {
         Map<Long, Disposition> rejected = new HashMap<>();
+        events.stream()
+                .filter(delivery.discarded::contains)
+                .forEach(record -> rejected.put(record.position(), Disposition.DISCARDED));
         ChildFilterRunner.FilterResult result = delivery.childFilterRunner.filter(events, rejected, Set.of());
         List<LogRecord> passed = result.examined();
         DeferredEventException deferral = result.deferral();
@@ -230,7 +233,8 @@ final class ParkedRedelivery {
         for (LogRecord record : firstPage) {
             long version = record.event().version();
             if (search.covers(request, version) && version != delivered) {
-                page.add(slot(record, search.disposition(version, gate), null));
+                boolean isDiscarded = delivery.discarded.contains(record);
+                page.add(slot(record, isDiscarded ? Disposition.DISCARDED : search.disposition(version, gate), null));
             }
         }
         if (newest == null) {

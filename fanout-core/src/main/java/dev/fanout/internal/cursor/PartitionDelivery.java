@@ -67,6 +67,7 @@ final class PartitionDelivery<T> {
     final CallSizer callSizer;
     final Dispatcher dispatcher;
     final CrashGuard crashGuard;
+    final DiscardedEvents discarded;
     final boolean isProjection;
     final int threads;
     final Duration timeout;
@@ -132,6 +133,7 @@ final class PartitionDelivery<T> {
         // In any other store, each transaction's checkpoint must follow the previous one.
         this.threads = isIndependent && !commitsGates ? 1 : spec.concurrency();
         this.window = new Window(memoryBudget, threads, child.latestOnly());
+        this.discarded = new DiscardedEvents(lease, attachment, store, cursorState, window);
         this.isProjection = spec.projection() != null || spec.transactional() != null;
         long now = platform.nanoTime();
         this.callSizer = new CallSizer(

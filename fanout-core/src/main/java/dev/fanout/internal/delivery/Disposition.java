@@ -12,7 +12,7 @@ public enum Disposition {
     SKIPPED,
     FILTERED,
     PARKED,
-    /** Parked, and then discarded before the cursor passed it. */
+    /** Given up by an operator. */
     DISCARDED;
 
     /** Returns the counts for one record with this disposition. */

@@ -222,6 +222,12 @@ public final class RetryTracker {
         return state == null ? 0 : state.attempts;
     }
 
+    /** Returns whether this version of an entity has failed last. */
+    public synchronized boolean hasFailed(long entity, long version) {
+        RetryState state = failing.get(entity);
+        return state != null && state.version == version;
+    }
+
     /** Returns the version that failed last for each entity, unless that event was already erased. */
     public synchronized Map<Long, Long> failedVersions() {
         return failing.entrySet().stream()

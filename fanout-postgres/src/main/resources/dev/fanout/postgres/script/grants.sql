@@ -37,14 +37,14 @@ grant execute on all functions in schema ${schema} to ${roles}_appender;
 -- An appender also reads lag and waits for children; both are read-only.
 grant select on ${schema}.node, ${schema}.lease, ${schema}.incarnation, ${schema}.frontier, ${schema}.cursor, ${schema}.gate,
    ${schema}.parked_entity, ${schema}.parked_event, ${schema}.failure, ${schema}.tenant_log, ${schema}.rebuild, ${schema}.rebuild_place,
-   ${schema}.rebuild_request, ${schema}.pruned, ${schema}.compacted to ${roles}_appender;
+   ${schema}.rebuild_request, ${schema}.pruned, ${schema}.compacted, ${schema}.event_discard to ${roles}_appender;
 
 -- A runner also publishes, delivers, and takes part in the election.
 grant insert, update, delete on ${schema}.stream, ${schema}.attachment to ${roles}_runner;
 grant select, delete on ${schema}.outbox to ${roles}_runner;
 grant select, insert, delete on ${schema}.log, ${schema}.tenant_log to ${roles}_runner;
 grant select, insert, delete on ${schema}.frontier, ${schema}.cursor, ${schema}.gate to ${roles}_runner;
-grant select, insert, update, delete on ${schema}.parked_entity, ${schema}.parked_event to ${roles}_runner;
+grant select, insert, update, delete on ${schema}.parked_entity, ${schema}.parked_event, ${schema}.event_discard to ${roles}_runner;
 grant select, insert, update, delete on ${schema}.rebuild, ${schema}.rebuild_place, ${schema}.pruned, ${schema}.compacted to ${roles}_runner;
 grant insert, update, delete on ${schema}.rebuild_request to ${roles}_runner;
 grant select, insert, delete on ${schema}.predecessor to ${roles}_runner;

@@ -186,6 +186,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** Requests to give up single events. */
+    @Nested
+    class DiscardingEvents extends EventDiscardContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** Deaths of a lease's owners. */
     @Nested
     class NotingCrashes extends CrashNoteContract<T> {

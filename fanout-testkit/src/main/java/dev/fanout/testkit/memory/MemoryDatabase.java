@@ -7,6 +7,7 @@ import dev.fanout.StoreUnavailableException;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.EventDiscards;
 import dev.fanout.spi.internal.Timers;
 import java.time.Clock;
 import java.time.Duration;
@@ -52,6 +53,7 @@ public final class MemoryDatabase {
     final LeaseTable leases = new LeaseTable(undoLog);
     final PredecessorTable predecessors = new PredecessorTable(undoLog, cursors, layout, log, leases);
     final ParkedTable parked = new ParkedTable(undoLog);
+    final Map<MemoryEventDiscards.Key, EventDiscards.Discard> discards = new HashMap<>();
     final ProgressTable progress = new ProgressTable(undoLog);
     final ProblemTable problems = new ProblemTable(undoLog);
     final AuditTable audits = new AuditTable(undoLog);

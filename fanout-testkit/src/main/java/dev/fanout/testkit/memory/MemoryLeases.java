@@ -99,7 +99,11 @@ final class MemoryLeases implements Leases, SharedPolls, CrashNotes {
                 database.leases.revoked(),
                 database.log.heads(no -> database.layout.stream(no).isPresent()),
                 layout(),
-                Stream.concat(database.parked.partitionsWithRequests().stream(), database.queues.partitionsToCatchUp())
+                Stream.of(
+                                database.parked.partitionsWithRequests().stream(),
+                                database.queues.partitionsToCatchUp(),
+                                MemoryEventDiscards.asked(database))
+                        .flatMap(asked -> asked)
                         .collect(Collectors.toSet()),
                 new Incarnation(database.layout.incarnation(), database.layout.isRestored(), database.erasures.count()),
                 database.rebuildRequests.pendingChildren(database.clock));

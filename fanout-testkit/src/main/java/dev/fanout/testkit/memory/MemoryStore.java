@@ -31,6 +31,7 @@ import dev.fanout.spi.internal.BoundedUnparking;
 import dev.fanout.spi.internal.CrashNotes;
 import dev.fanout.spi.internal.DeclaredDelays;
 import dev.fanout.spi.internal.ErasureEvidence;
+import dev.fanout.spi.internal.EventDiscards;
 import dev.fanout.spi.internal.Extensions;
 import dev.fanout.spi.internal.FilterHistories;
 import dev.fanout.spi.internal.GateCommits;
@@ -116,6 +117,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         extensions.register(ErasureEvidence.class, erasures);
         extensions.register(FilterHistories.class, attachments);
         extensions.register(CrashNotes.class, leases);
+        extensions.register(EventDiscards.class, new MemoryEventDiscards(database, nodeConnection));
         extensions.register(GateCommits.class, GateCommits.SUPPORTED);
         extensions.register(HistoryPolicies.class, history);
         extensions.register(InstanceProbes.class, claims);

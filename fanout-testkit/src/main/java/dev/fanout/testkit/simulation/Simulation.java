@@ -116,6 +116,7 @@ public final class Simulation {
         cluster.close();
         QuietPhase.runIfSelected(options.seed(), context);
         CrashPhase.runIfSelected(options.seed(), context);
+        DiscardPhase.runIfSelected(options.seed(), context);
         SlowHandlerPhase.runIfSelected(options.seed(), context, context.trace());
         context.throwIfViolated();
         return new Report(

@@ -33,6 +33,7 @@ record UnreliableCalls(Object target, Connection connection) implements Invocati
             "crashes",
             "cursor",
             "depths",
+            "discards",
             "earlier",
             "event",
             "events",

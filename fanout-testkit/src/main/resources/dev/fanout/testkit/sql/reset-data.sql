@@ -7,7 +7,7 @@ SET LOCAL lock_timeout = '200ms';
 TRUNCATE {{schema}}.entity, {{schema}}.event, {{schema}}.outbox, {{schema}}.log, {{schema}}.tenant_log, {{schema}}.log_chunk,
          {{schema}}.frontier, {{schema}}.timer, {{schema}}.attachment, {{schema}}.child_filter, {{schema}}.cursor,
          {{schema}}.gate, {{schema}}.parked_entity, {{schema}}.parked_event, {{schema}}.failure, {{schema}}.problem,
-         {{schema}}.queue_item, {{schema}}.queue_held, {{schema}}.queue_block, {{schema}}.queue_undecided,
+         {{schema}}.event_discard, {{schema}}.queue_item, {{schema}}.queue_held, {{schema}}.queue_block, {{schema}}.queue_undecided,
          {{schema}}.queue_flight, {{schema}}.queue_behind, {{schema}}.queue_delivered, {{schema}}.queue_receipt,
          {{schema}}.queue_receipt_gap, {{schema}}.rebuild, {{schema}}.rebuild_place, {{schema}}.rebuild_request,
          {{schema}}.predecessor, {{schema}}.erasure, {{schema}}.erasure_counter, {{schema}}.erased_type, {{schema}}.expired_type,

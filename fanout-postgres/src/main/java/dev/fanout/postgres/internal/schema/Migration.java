@@ -69,6 +69,7 @@ record Migration(String version, String script, int checksum) {
         "V38__replication_and_upgrades.sql",
         "V39__selective_claims.sql",
         "V40__crash_notes.sql",
+        "V41__event_discards.sql",
     };
 
     static int count() {

@@ -7,7 +7,7 @@
 -- a lease has in `flag` whether another process ended its ownership. A change is a former name, with the current one in
 -- `epoch`, or a child whose kind has changed, with `flag` set.
 -- Parameters: none
--- Reads: node, lease, stream, attachment, rebuild, rebuild_request, incarnation, erasure_counter, rate_limit (all small); log, one backward probe of
+-- Reads: node, lease, stream, attachment, rebuild, rebuild_request, incarnation, erasure_counter, rate_limit, event_discard (all small); log, one backward probe of
 --   the primary key per partition; parked_entity by parked_entity_wish, which holds only open requests; queue_behind by
 --   queue_behind_asked, which holds only instances that are catching up · Locks: nothing
 -- MUST be one statement, so that a lease is never seen without its node, nor an attachment without the tokens raised
@@ -72,5 +72,8 @@ select 'rates', null, (${include:rate-limit-stamp}), null, null, 0, null, null, 
 union all
 select 'asked', b.attachment, null, null, null, b.partition, null, null, false
   from (select distinct p.attachment, p.partition from ${schema}.parked_entity p where p.wish is not null
+        union
+        select d.attachment, d.partition from ${schema}.event_discard d
+         where not d.accepted and d.epoch = (select a.epoch from ${schema}.attachment a where a.no = d.attachment)
         union
         select distinct k.attachment, k.partition from ${schema}.queue_behind k where k.state = 'CATCHING_UP') b

@@ -9,6 +9,7 @@ import dev.fanout.Children;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.HistoryPolicy;
+import dev.fanout.ParkedEntity;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
 import dev.fanout.StartRefusedException;
@@ -26,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.SplittableRandom;
+import java.util.concurrent.locks.LockSupport;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
@@ -48,6 +50,7 @@ final class Scenario implements AutoCloseable {
         POISON,
         OUTAGE,
         REQUEUE,
+        DISCARD_EVENT,
         EXPIRE_LOG,
         PRUNE_HISTORY,
         ATTACH,
@@ -168,7 +171,7 @@ final class Scenario implements AutoCloseable {
     }
 
     /** Performs an operation, and returns its arguments or the reason for which fanout refused it. */
-    private Object perform(Operation operation) {
+    private Object perform(Operation operation) throws Exception {
         return switch (operation) {
             case ERASE -> erase(pick(Primary.ENTITIES));
             case ERASE_TENANT -> eraseTenant(pick(Primary.TENANTS));
@@ -189,6 +192,7 @@ final class Scenario implements AutoCloseable {
             case POISON -> poison();
             case OUTAGE -> startOutage(Duration.ofMillis(500 + random.nextInt(1_500)));
             case REQUEUE -> run(this::requeueAll);
+            case DISCARD_EVENT -> discardEvent(pick(List.copyOf(application.stores.keySet())), pick(Primary.ENTITIES));
             case EXPIRE_LOG -> run(this::expireLog);
             case PRUNE_HISTORY -> fanout().rebuilds().pruneHistory(Duration.ofDays(1), true);
             case ATTACH -> attach(random.nextInt(4) != 0);
@@ -276,6 +280,25 @@ final class Scenario implements AutoCloseable {
         application.stores.values().forEach(store -> store.poison.add(entity));
         application.instances.values().forEach(store -> store.poison.add(entity));
         return entity;
+    }
+
+    /** Poisons a write, and gives up the first event of the entity that fails. A further write makes the store right again. */
+    private String discardEvent(String child, EntityRef entity) throws Exception {
+        Children<Connection> children = fanout().children();
+        DerivedStore store = application.stores.get(child);
+        store.poison.add(entity);
+        primary.save(fanout(), application.revision(), entity);
+        // The child may be paused, rebuilt or behind, or its filter may exclude the entity.
+        for (int i = 0; i < 20 && children.parked(child, entity).isEmpty(); i++) {
+            LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
+        }
+        long newest = fanout().inTransaction(tx -> fanout().find(tx, entity))
+                .orElseThrow()
+                .version();
+        long version = children.parked(child, entity).map(ParkedEntity::version).orElse(newest);
+        Children.DiscardResult result = children.discardEvent(child, entity, version, Duration.ofSeconds(2));
+        primary.save(fanout(), application.revision(), entity);
+        return child + " " + entity + "/" + version + " " + result;
     }
 
     private Duration startOutage(Duration length) {

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import dev.fanout.Children.DiscardResult;
+import dev.fanout.EntityRef;
+import dev.fanout.internal.cluster.Resource;
+import dev.fanout.internal.runtime.AsyncCalls;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Platform;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.EventDiscards;
+import dev.fanout.spi.internal.EventDiscards.Discard;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Asks the owner of a partition to give up one event, and waits for its answer. */
+record DiscardRequest(Store<?> store, Attachment attachment, EntityRef entity, long version) {
+
+    private static final long POLL_NANOS = Duration.ofMillis(100).toNanos();
+
+    DiscardResult submit(Duration timeout) {
+        EventDiscards discards = store.extension(EventDiscards.class)
+                .orElseThrow(() -> new UnsupportedOperationException("this store cannot discard a single event"));
+        Layout layout = store.leases().survey().layout();
+        if (find(discards).filter(Discard::accepted).isPresent()) {
+            return DiscardResult.DISCARDED;
+        }
+        if (isApplied()) {
+            return DiscardResult.APPLIED;
+        }
+        if (attachment.isCopy() || layout.filling(attachment).isPresent()) {
+            return DiscardResult.REBUILDING;
+        }
+        if (attachment.paused()) {
+            return DiscardResult.NO_ANSWER;
+        }
+        int partition = layout.stream(attachment.stream()).orElseThrow().partition(entity, layout.reading(attachment));
+        String resource = Resource.PartitionResource.name(attachment.child(), partition);
+        return discards.request(attachment, partition, resource, entity, version)
+                ? await(discards, timeout)
+                : DiscardResult.EARLIER_RELEASE;
+    }
+
+    private DiscardResult await(EventDiscards discards, Duration timeout) {
+        Platform platform = store.platform();
+        long end = platform.nanoTime() + AsyncCalls.nanos(timeout);
+        boolean interrupted = false;
+        try {
+            for (Optional<Discard> found = find(discards); found.isPresent(); found = find(discards)) {
+                long left = interrupted ? 0 : end - platform.nanoTime();
+                if (found.get().accepted()) {
+                    return DiscardResult.DISCARDED;
+                }
+                if (left <= 0 && discards.remove(attachment, found.get())) {
+                    return DiscardResult.NO_ANSWER;
+                }
+                platform.await(new CompletableFuture<>(), Math.max(0, Math.min(left, POLL_NANOS)));
+                // A connection pool may refuse an interrupted thread.
+                interrupted |= Thread.interrupted();
+            }
+            return isApplied() ? DiscardResult.APPLIED : DiscardResult.NOT_FAILING;
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private Optional<Discard> find(EventDiscards discards) {
+        return discards.discards(attachment).stream()
+                .filter(discard -> discard.entity().equals(entity) && discard.version() == version)
+                .findAny();
+    }
+
+    private boolean isApplied() {
+        return store.cursors().gate(attachment, entity).version() >= version;
+    }
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.cursor;
+
+import dev.fanout.EntityRef;
+import dev.fanout.postgres.internal.jdbc.NamedStatement;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.internal.EventDiscards;
+import java.sql.SQLException;
+import java.util.List;
+
+/** Stores {@link EventDiscards} in {@code event_discard}. */
+public record PostgresEventDiscards(StoreContext context) implements EventDiscards {
+
+    @Override
+    public boolean request(Attachment attachment, int partition, String resource, EntityRef entity, long version) {
+        return context.connectionRunner().autocommit("requesting the discard of an event", connection -> {
+            try (NamedStatement call = context.prepare(connection, "cursor/request-discard")) {
+                call.set("attachment", attachment.no())
+                        .set("epoch", attachment.epoch())
+                        .set("partition", partition)
+                        .set("resource", resource)
+                        .set("tenant", entity.tenant())
+                        .set("type", entity.type())
+                        .set("id", entity.id())
+                        .set("version", version)
+                        .set("channel", context.channelNames(connection).requests());
+                return call.results().any();
+            }
+        });
+    }
+
+    @Override
+    public List<Discard> discards(Attachment attachment) {
+        return context.connectionRunner().autocommit("reading the discards of events", connection -> {
+            try (NamedStatement call = context.prepare(connection, "cursor/read-discards")) {
+                call.set("attachment", attachment.no()).set("epoch", attachment.epoch());
+                return call.results()
+                        .all(row -> new Discard(
+                                row.getLong(1),
+                                new EntityRef(row.getString(2), row.getString(3), row.getString(4)),
+                                row.getLong(5),
+                                row.getInt(6),
+                                row.getBoolean(7)));
+            }
+        });
+    }
+
+    @Override
+    public boolean accept(Lease lease, Attachment attachment, Discard discard) {
+        return context.connectionRunner().autocommit("accepting the discard of an event", connection -> {
+            try (NamedStatement call = context.prepare(connection, "cursor/accept-discard")) {
+                call.set("resource", lease.resource()).set("node", lease.node()).set("token", lease.token());
+                return change(call, attachment, discard);
+            }
+        });
+    }
+
+    @Override
+    public boolean remove(Attachment attachment, Discard discard) {
+        return context.connectionRunner().autocommit("removing the discard of an event", connection -> {
+            try (NamedStatement call = context.prepare(connection, "cursor/remove-discard")) {
+                return change(call, attachment, discard);
+            }
+        });
+    }
+
+    private static boolean change(NamedStatement call, Attachment attachment, Discard discard) throws SQLException {
+        call.set("attachment", attachment.no())
+                .set("epoch", attachment.epoch())
+                .set("entity", discard.entityNo())
+                .set("version", discard.version());
+        return call.results().any();
+    }
+}

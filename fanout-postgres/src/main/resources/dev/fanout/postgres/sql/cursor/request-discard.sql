@@ -1,0 +1,13 @@
+-- Requests that one event be given up, and notifies the nodes. Returns no row if the partition's owner predates the table.
+-- Reads: lease, node and entity by their keys · Writes: event_discard · Locks: the new row
+with answers as (
+    select where not exists (select from ${schema}.lease l join ${schema}.node n on n.id = l.node
+                              where l.resource = :resource and n.schema_version < 41)
+), requested as (
+    insert into ${schema}.event_discard (attachment, epoch, entity_no, version, partition)
+    select :attachment::integer, :epoch::text, t.no, :version::bigint, :partition::integer
+      from answers, ${schema}.entity t
+     where t.tenant = :tenant and t.type = :type and t.id = :id
+    on conflict do nothing
+)
+select pg_catalog.pg_notify(:channel, '') from answers

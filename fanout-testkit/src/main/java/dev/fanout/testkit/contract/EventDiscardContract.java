@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.contract;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.fanout.EntityRef;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.Leases.Asked;
+import dev.fanout.spi.internal.EventDiscards;
+import dev.fanout.spi.internal.EventDiscards.Discard;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests {@link EventDiscards}, on an open request. */
+abstract class EventDiscardContract<T> extends StoreFixture<T> {
+
+    private static final EntityRef ENTITY = AppendBuilder.asset("a");
+
+    private EventDiscards discards;
+    private Attachment child;
+    private Lease lease;
+    private Discard open;
+
+    @BeforeEach
+    void request() throws Exception {
+        assumeTrue(store.extension(EventDiscards.class).isPresent());
+        discards = store.extension(EventDiscards.class).orElseThrow();
+        child = child("table");
+        lease = take("child/table/1");
+        appended(AppendBuilder.to(ENTITY).event(route(assets(1))));
+        assertThat(discards.request(child, 1, lease.resource(), ENTITY, 1)).isTrue();
+        open = discards.discards(child).get(0);
+    }
+
+    @Test
+    void a_request_is_stored_once_and_only_for_a_known_entity_and_its_epoch() {
+        discards.request(child, 1, lease.resource(), ENTITY, 1);
+        discards.request(child, 1, lease.resource(), EntityRef.of("asset", "unknown"), 1);
+
+        assertThat(discards.discards(child)).containsExactly(new Discard(open.entityNo(), ENTITY, 1, 1, false));
+        assertThat(discards.discards(ofAnotherEpoch(child))).isEmpty();
+        assertThat(store.leases().survey().asked()).containsExactly(new Asked(child.no(), 1));
+    }
+
+    @Test
+    void an_accepted_request_stays() {
+        assertThat(discards.accept(lease, child, open)).isTrue();
+        assertThat(discards.remove(child, open)).isFalse();
+        discards.request(child, 1, lease.resource(), ENTITY, 1);
+
+        assertThat(discards.discards(child)).singleElement().matches(Discard::accepted);
+        assertThat(store.leases().survey().asked()).isEmpty();
+    }
+
+    @Test
+    void a_removed_request_cannot_be_accepted() {
+        assertThat(discards.remove(child, open)).isTrue();
+
+        assertThat(discards.accept(lease, child, open)).isFalse();
+        assertThat(discards.discards(child)).isEmpty();
+    }
+
+    @Test
+    void a_former_owner_accepts_nothing() {
+        takeOver(lease);
+
+        assertThat(discards.accept(lease, child, open)).isFalse();
+        assertThat(discards.discards(child)).containsExactly(open);
+    }
+}

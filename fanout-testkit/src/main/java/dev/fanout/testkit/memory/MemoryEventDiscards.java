@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.memory;
+
+import dev.fanout.EntityRef;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.Leases;
+import dev.fanout.spi.internal.EventDiscards;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Implements {@link EventDiscards} in memory, where no node runs an earlier release. */
+record MemoryEventDiscards(MemoryDatabase database, NodeConnection nodeConnection) implements EventDiscards {
+
+    record Key(int attachment, String epoch, long entityNo, long version) {
+
+        Key(Attachment attachment, Discard discard) {
+            this(attachment.no(), attachment.epoch(), discard.entityNo(), discard.version());
+        }
+
+        boolean isOf(Attachment other) {
+            return attachment == other.no() && epoch.equals(other.epoch());
+        }
+    }
+
+    /** Returns the partitions with open requests. */
+    static Stream<Leases.Asked> asked(MemoryDatabase database) {
+        return database.discards.entrySet().stream()
+                .filter(row -> !row.getValue().accepted()
+                        && database.layout.layout().attachments().stream().anyMatch(row.getKey()::isOf))
+                .map(row -> new Leases.Asked(
+                        row.getKey().attachment(), row.getValue().partition()));
+    }
+
+    @Override
+    public boolean request(Attachment attachment, int partition, String resource, EntityRef entity, long version) {
+        return nodeConnection.write(() -> {
+            database.entities
+                    .row(entity)
+                    .map(row -> new Discard(row.no(), entity, version, partition, false))
+                    .filter(discard -> !database.discards.containsKey(new Key(attachment, discard)))
+                    .ifPresent(
+                            discard -> database.undoLog.put(database.discards, new Key(attachment, discard), discard));
+            database.wakes.requested();
+            return true;
+        });
+    }
+
+    @Override
+    public List<Discard> discards(Attachment attachment) {
+        return nodeConnection.read(() -> database.discards.entrySet().stream()
+                .filter(row -> row.getKey().isOf(attachment))
+                .map(Map.Entry::getValue)
+                .sorted(Comparator.comparingLong(Discard::entityNo).thenComparingLong(Discard::version))
+                .toList());
+    }
+
+    @Override
+    public boolean accept(Lease lease, Attachment attachment, Discard discard) {
+        return nodeConnection.write(() -> {
+            Key key = new Key(attachment, discard);
+            boolean accepts = database.leases.isOwned(lease) && database.discards.containsKey(key);
+            if (accepts) {
+                database.undoLog.put(
+                        database.discards,
+                        key,
+                        new Discard(
+                                discard.entityNo(), discard.entity(), discard.version(), discard.partition(), true));
+            }
+            return accepts;
+        });
+    }
+
+    @Override
+    public boolean remove(Attachment attachment, Discard discard) {
+        return nodeConnection.write(() -> {
+            Key key = new Key(attachment, discard);
+            Discard stored = database.discards.get(key);
+            return stored != null && !stored.accepted() && database.undoLog.remove(database.discards, key) > 0;
+        });
+    }
+}
