@@ -335,7 +335,8 @@ public final class Dispatcher {
         boolean isKnown = !call.result.failedAsWhole() || call.slots.size() == 1;
         boolean isFirst = call.slots.subList(Math.min(call.settled, index), index).stream()
                 .noneMatch(earlier -> earlier.record.entityNo() == slot.record.entityNo());
-        if (isKnown && (isFirst || call.pauses)) {
+        // A pause is no verdict on the event, so it suffices that the call stopped there.
+        if (call.pauses ? isKnown || index > 0 : isKnown && isFirst) {
             return slot;
         }
         if (index > 0) {

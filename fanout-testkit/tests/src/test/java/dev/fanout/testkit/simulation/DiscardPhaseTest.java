@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class DiscardPhaseTest {
 
     static LongStream seeds() {
-        return LongStream.range(0, Long.getLong("fanout.seeds", 60));
+        return LongStream.range(0, Long.getLong("fanout.seeds", 70));
     }
 
     @ParameterizedTest
