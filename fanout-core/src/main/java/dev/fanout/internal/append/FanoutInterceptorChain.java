@@ -4,19 +4,25 @@ package dev.fanout.internal.append;
 import dev.fanout.Append;
 import dev.fanout.AppendRefusedException;
 import dev.fanout.Appended;
+import dev.fanout.Event;
+import dev.fanout.FailureKind;
 import dev.fanout.FanoutInterceptor;
 import dev.fanout.FanoutInterceptor.Delivery;
 import dev.fanout.FanoutInterceptor.Scope;
 import dev.fanout.Outcome;
+import dev.fanout.internal.runtime.FailureText;
+import dev.fanout.internal.runtime.MdcScope;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.WarningThrottle;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.MDC;
 
 /** Runs the registered interceptors around a call, and keeps their failures from changing its result. */
 public final class FanoutInterceptorChain {
@@ -120,22 +126,58 @@ public final class FanoutInterceptorChain {
 
     /** Calls user code. Returns even an invalid result unchanged: the caller diagnoses it as it does without interceptors. */
     public <R> R deliver(Delivery delivery, Callable<R> code, Function<R, List<Outcome>> outcomes) throws Exception {
+        return MdcScope.call(() -> isEmpty() ? code.call() : intercept(delivery, code, outcomes));
+    }
+
+    private <R> R intercept(Delivery delivery, Callable<R> code, Function<R, List<Outcome>> outcomes) throws Exception {
         List<Scope> scopes = open(interceptor -> interceptor.beforeDelivery(delivery));
         try {
             R result = code.call();
             try {
                 List<Outcome> reported =
                         outcomes.apply(Objects.requireNonNull(result, "returned null instead of an outcome"));
+                for (int i = 0; i < Math.min(reported.size(), delivery.events().size()); i++) {
+                    if (reported.get(i) instanceof Outcome.Failed failed) {
+                        logInContext(delivery.child(), List.of(delivery.events().get(i)), failed.cause());
+                    }
+                }
                 each(scopes, scope -> scope.delivered(reported));
             } catch (NullPointerException invalid) {
                 each(scopes, scope -> scope.failed(invalid));
             }
             return result;
         } catch (Throwable failure) {
+            logInContext(delivery.child(), delivery.events(), failure);
             each(scopes, scope -> scope.failed(failure));
             throw failure;
         } finally {
             each(scopes, Scope::close);
+        }
+    }
+
+    /**
+     * Logs a failure while the MDC holds the id of a request or a trace, which the engine's own warning lacks. An outage
+     * fails many events in the same way, so its lines have no stack trace.
+     */
+    private void logInContext(String child, List<Event> events, Throwable failure) {
+        Map<String, String> context = MDC.getCopyOfContextMap();
+        if (context == null
+                || events.isEmpty()
+                || context.keySet().stream().allMatch(key -> String.valueOf(key).startsWith("fanout."))) {
+            return;
+        }
+        Event first = events.get(0);
+        if (warnings.admitsOnce(
+                "child=" + child + " failed a call with a logging context", List.of(first.id(), events.size()))) {
+            FailureKind kind = FailureKind.of(failure);
+            LOG.warn(
+                    "child={} entity={} version={} events={} the call failed: {}",
+                    child,
+                    first.entity(),
+                    first.version(),
+                    events.size(),
+                    FailureText.summary(failure),
+                    kind == FailureKind.OUTAGE || kind == FailureKind.LIKELY_OUTAGE ? null : failure);
         }
     }
 

@@ -18,7 +18,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps the user code of one child in the interceptors. Without interceptors, every method returns its argument. The
+ * Wraps the user code of one child in the interceptors. Without interceptors, a projection stays unwrapped. The
  * wrappers serve deliveries only: they hide {@code reset} and any other interface of the projection.
  */
 public final class DeliveryInterceptorDecorator {
@@ -56,9 +56,6 @@ public final class DeliveryInterceptorDecorator {
 
     public static ConsumerSpec consumer(
             FanoutInterceptorChain fanoutInterceptorChain, String queue, ConsumerSpec spec) {
-        if (fanoutInterceptorChain.isEmpty()) {
-            return spec;
-        }
         var calls = new DeliveryInterceptorDecorator(fanoutInterceptorChain, queue, queue, false);
         ConsumerSpec.Handler target = spec.handler();
         return new ConsumerSpec(

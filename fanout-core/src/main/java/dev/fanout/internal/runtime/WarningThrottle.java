@@ -2,8 +2,10 @@
 package dev.fanout.internal.runtime;
 
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +17,7 @@ public final class WarningThrottle {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(WarningThrottle.class);
     private static final int PER_WINDOW = 3;
+    private static final int KEYS_PER_WINDOW = 50;
     private static final long WINDOW = Duration.ofMinutes(1).toNanos();
 
     private final LongSupplier clock;
@@ -22,6 +25,7 @@ public final class WarningThrottle {
 
     private static final class Window {
         private final long start;
+        private final Set<Object> keys = new HashSet<>();
         private long count;
 
         private Window(long start) {
@@ -53,6 +57,17 @@ public final class WarningThrottle {
         return ++window.count <= PER_WINDOW;
     }
 
+    /** Returns whether to log a warning that each key gets once a minute, for up to 50 keys of a kind. */
+    public synchronized boolean admitsOnce(String kind, Object key) {
+        flush();
+        Window window = windows.computeIfAbsent(kind, first -> new Window(clock.getAsLong()));
+        if (window.keys.size() < KEYS_PER_WINDOW) {
+            return window.keys.add(key);
+        }
+        window.count += window.keys.contains(key) ? 0 : 1;
+        return false;
+    }
+
     /** Logs the summaries of the minutes that have ended. */
     public synchronized void flush() {
         long now = clock.getAsLong();
@@ -72,7 +87,9 @@ public final class WarningThrottle {
     }
 
     private static void summarise(String kind, Window window) {
-        if (window.count > PER_WINDOW) {
+        if (!window.keys.isEmpty() && window.count > 0) {
+            LOG.warn("{}: {} more times in one minute, which are not logged", kind, window.count);
+        } else if (window.count > PER_WINDOW) {
             LOG.warn(
                     "{}: {} times in one minute; all but the first {} are logged at DEBUG",
                     kind,

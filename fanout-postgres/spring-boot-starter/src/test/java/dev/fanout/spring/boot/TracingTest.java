@@ -5,9 +5,13 @@ import static io.opentelemetry.api.common.AttributeKey.stringKey;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import dev.fanout.Append;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
+import dev.fanout.FanoutInterceptor;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.micrometer.ProcessContext;
@@ -46,6 +50,7 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.FilteredClassLoader;
@@ -133,6 +138,46 @@ class TracingTest {
                     assertThat(attribute(attempts.get(0), "error.type")).isEqualTo("java.lang.IllegalStateException");
                     assertThat(attempts.get(1).getStatus().getStatusCode()).isNotEqualTo(StatusCode.ERROR);
                 });
+    }
+
+    @Test
+    void anExceptionIsLoggedWithinItsTrace() {
+        // Boot fills the MDC from the current span through a listener that needs a JVM-wide context storage.
+        AppenderBase<ILoggingEvent> log = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent line) {
+                if (line.getThrowableProxy() != null) {
+                    seen.add(line.getMDCPropertyMap().get("traceId") + " "
+                            + line.getThrowableProxy().getMessage());
+                }
+            }
+        };
+        Logger logger = (Logger) LoggerFactory.getLogger("dev.fanout");
+        log.start();
+        logger.addAppender(log);
+        try {
+            traced(withChild(event -> {
+                        throw new IllegalArgumentException("no total");
+                    }))
+                    .withBean(
+                            "traceIds",
+                            FanoutCustomizer.class,
+                            () -> builder -> builder.interceptor(new FanoutInterceptor() {
+                                @Override
+                                public Scope beforeDelivery(Delivery delivery) {
+                                    return MDC.putCloseable(
+                                            "traceId",
+                                            Span.current().getSpanContext().getTraceId())::close;
+                                }
+                            }))
+                    .run(context -> {
+                        append(context, order("1").header("traceparent", TRACEPARENT));
+
+                        await().atMost(TIMEOUT).until(() -> seen.contains(TRACE + " no total"));
+                    });
+        } finally {
+            logger.detachAppender(log);
+        }
     }
 
     @Test
