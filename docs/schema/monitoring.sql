@@ -4,10 +4,17 @@
 -- What failed last, per child and partition. Written by the node that delivers, seconds apart and only while something fails: seldom
 -- enough for a row that is updated in place.
 create table fanout.failure (
-    attachment integer not null,
-    partition  integer not null,
-    failed_at  timestamp with time zone not null default clock_timestamp(),
-    cause      text not null,
+    attachment   integer not null,
+    partition    integer not null,
+    failed_at    timestamp with time zone not null default clock_timestamp(),
+    cause        text not null,
+    described_at timestamp with time zone,
+    kind         text,
+    entity_no    bigint,
+    event_type   text,
+    version      bigint,
+    retry_at     timestamp with time zone,
+    suspect      boolean,
     PRIMARY KEY (attachment, partition),
     FOREIGN KEY (attachment) REFERENCES fanout.attachment(no) ON DELETE CASCADE
 ) with (fillfactor=50);

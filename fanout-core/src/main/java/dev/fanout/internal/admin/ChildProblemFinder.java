@@ -26,6 +26,10 @@ import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.CrashNotes;
+import dev.fanout.spi.internal.FailureFacts;
+import dev.fanout.spi.internal.FailureFacts.FailedEvent;
+import dev.fanout.spi.internal.FailureFacts.Failure;
+import dev.fanout.spi.internal.FailureFacts.Kind;
 import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.ProblemKind;
 import dev.fanout.spi.internal.ScheduledRetries;
@@ -41,7 +45,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Explains the status of children. It queries the store only for a child that is late, is rebuilt or has parked events. */
+/** Explains the status of children. It queries the store only for a child that fails, is late, is rebuilt or has parked events. */
 final class ChildProblemFinder {
 
     /** The number of children for which the cause of a parked entity is read. Each costs a query. */
@@ -52,7 +56,7 @@ final class ChildProblemFinder {
 
     /**
      * Matches a failure whose root cause is one of the language's own exceptions. Clients also use the general ones for an
-     * unreachable store. The text is all that other processes and earlier releases store.
+     * unreachable store. Only for a failure without facts, as earlier releases store it.
      */
     private static final Pattern BUG = Pattern.compile(
             "(?:starved: [^:]*: )?(?:java\\.(?:lang|util|time|time\\.format)|kotlin)\\."
@@ -103,11 +107,23 @@ final class ChildProblemFinder {
 
         /** Returns the cause of the newest failure that still holds up delivery. */
         Optional<String> currentFailure() {
-            return partitions.stream()
-                    .flatMap(partition -> partition.failure().stream())
-                    .filter(failure -> failure.current() || (isStuck() && HandlerOutageStatusStore.isReport(failure)))
-                    .max(Comparator.comparing(Status.Failure::at))
+            return failing().stream()
+                    .findFirst()
+                    .flatMap(Status.Child::failure)
                     .map(failure -> statusLine(failure.cause()));
+        }
+
+        /** Returns the partitions in which a failure still holds up delivery, the newest failure first. */
+        List<Status.Child> failing() {
+            return partitions.stream()
+                    .filter(partition -> partition
+                            .failure()
+                            .filter(failure ->
+                                    failure.current() || (isStuck() && HandlerOutageStatusStore.isReport(failure)))
+                            .isPresent())
+                    .sorted(Comparator.comparing(
+                            partition -> partition.failure().orElseThrow().at(), Comparator.reverseOrder()))
+                    .toList();
         }
     }
 
@@ -215,16 +231,7 @@ final class ChildProblemFinder {
         }
         Optional<String> failure = child.currentFailure();
         if (failure.isPresent()) {
-            boolean bug = BUG.matcher(failure.get()).lookingAt();
-            return child.attachment().isCopy()
-                    ? Optional.empty()
-                    : Optional.of(child.delayed(
-                            bug ? ProblemKind.HANDLER_FAILING : ProblemKind.STORE_DOWN,
-                            "is failing",
-                            failure.get(),
-                            "Fix the cause, which can be in the handler"
-                                    + (bug ? " or an event" : ", an event or the store")
-                                    + ". fanout retries, and may park an event that keeps failing."));
+            return child.attachment().isCopy() ? Optional.empty() : Optional.of(failing(child, failure.get()));
         }
         Optional<RateLimits.Limit> limit =
                 child.lag().state() == State.BURST ? throttlingLimit(child) : Optional.empty();
@@ -254,6 +261,41 @@ final class ChildProblemFinder {
                         "may be slow, blocked or dead",
                         "Look for a hanging call in the owner's thread dump, and run `fanout doctor`."));
         };
+    }
+
+    /** Takes the cause from the row that has the facts, because another failure may have replaced that of the status. */
+    private Problem failing(Subject child, String statusCause) {
+        List<Status.Child> partitions = child.failing();
+        Optional<Failure> facts = store.extension(FailureFacts.class).stream()
+                .flatMap(stored -> stored.read(child.attachment()).stream())
+                .filter(failure ->
+                        failure.failed().partition() == partitions.get(0).partition())
+                .findFirst();
+        String cause =
+                facts.map(failure -> statusLine(failure.failed().cause())).orElse(statusCause);
+        Kind kind =
+                facts.map(Failure::kind).orElseGet(() -> BUG.matcher(cause).lookingAt() ? Kind.HANDLER : Kind.OTHER);
+        String summary = child.name() + " is failing" + backlog(child.lag());
+        String remedy = kind == Kind.HANGING
+                ? "Find the call in the owner's thread dump, and restart that process if the call never returns."
+                : "Fix the cause, which can be in the handler"
+                        + (kind == Kind.HANDLER ? " or an event" : ", an event or the store")
+                        + ". fanout retries, and may park an event that keeps failing.";
+        FailedEvent event = facts.map(Failure::event).orElse(null);
+        if (event != null) {
+            summary += ": " + event.entity() + " version " + event.version() + " (" + event.type() + ")"
+                    + (kind == Kind.HANGING
+                            ? " hangs"
+                            : ", next retry " + (event.retryIn().isZero() ? "now" : "in " + duration(event.retryIn())));
+            if (event.suspect()
+                    && partitions.size() == 1
+                    && !Set.of("STREAM", "QUEUE").contains(child.attachment().kind())) {
+                remedy += " Only if this event can never succeed, give it up with `"
+                        + ProblemText.discardCommand(child.name(), event) + "`.";
+            }
+        }
+        return (kind == Kind.HANDLER ? ProblemKind.HANDLER_FAILING : ProblemKind.STORE_DOWN)
+                .problem(child.isStuck(), child.name(), summary, cause, remedy);
     }
 
     /** In a partial outage the cursor advances between the failures, so none of them is current. */

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.admin;
 
+import dev.fanout.EntityRef;
 import dev.fanout.Status;
+import dev.fanout.spi.internal.FailureFacts.FailedEvent;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.Locale;
 
-/** Formats the numbers in a problem's text. */
+/** Formats the numbers and commands in a problem's text. */
 final class ProblemText {
 
     private ProblemText() {}
@@ -19,6 +23,24 @@ final class ProblemText {
         return lag.events() == 0
                 ? ""
                 : ", " + count(lag.events(), "event") + " waiting for up to " + duration(lag.age());
+    }
+
+    /** Returns the command that gives up an event, quoted for bash or zsh. */
+    static String discardCommand(String child, FailedEvent event) {
+        EntityRef entity = event.entity();
+        String arguments = word(child) + " " + word(entity.type()) + " " + word(entity.id());
+        String options = "--event-version " + event.version()
+                + (entity.tenant().equals(EntityRef.DEFAULT_TENANT) ? "" : " --tenant=" + word(entity.tenant()));
+        boolean likeOption = entity.type().startsWith("-") || entity.id().startsWith("-");
+        return "fanout parked discard " + (likeOption ? options + " -- " + arguments : arguments + " " + options);
+    }
+
+    /** Also escapes a backtick, which would end the command within a remedy. */
+    private static String word(String value) {
+        if (value.matches("[^`\\p{C}\\p{Zl}\\p{Zp}]+")) {
+            return value.matches("[\\w@%+:,./-]+") ? value : "'" + value.replace("'", "'\\''") + "'";
+        }
+        return "$'" + HexFormat.of().withPrefix("\\x").formatHex(value.getBytes(StandardCharsets.UTF_8)) + "'";
     }
 
     static String duration(Duration duration) {

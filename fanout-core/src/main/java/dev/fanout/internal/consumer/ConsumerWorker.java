@@ -392,7 +392,7 @@ final class ConsumerWorker implements Worker {
             verdict = failures.afterRequeue(item.claim().no(), outcome, requeued.scheduled());
         }
         if (FailurePolicy.isOutage(outcome) || failures.suspectsOutage()) {
-            starvation.failed(cause);
+            starvation.failed(cause, FailurePolicy.kindOf(outcome));
         }
         if (!early.isZero()) {
             return new Settlement(FailureVerdict.UNDECIDED, early, cause);

@@ -7,6 +7,7 @@ import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.internal.FailureFacts.Kind;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
@@ -30,6 +31,7 @@ final class HandlerOutageReporter {
     private long since;
     private long checkAt;
     private String cause = "";
+    private Kind kind = Kind.OTHER;
 
     HandlerOutageReporter(
             String queue,
@@ -45,7 +47,8 @@ final class HandlerOutageReporter {
     }
 
     /** Records a failure that may be an outage. */
-    void failed(String cause) {
+    void failed(String cause, Kind kind) {
+        this.kind = kind;
         this.cause = cause;
         if (!failing) {
             failing = true;
@@ -90,7 +93,7 @@ final class HandlerOutageReporter {
             }
             if (failing && elapsed >= reportAfter) {
                 reported = true;
-                handlerOutageStatusStore.report(queue, Duration.ofNanos(elapsed), cause);
+                handlerOutageStatusStore.report(queue, Duration.ofNanos(elapsed), cause, kind);
             } else if (reported) {
                 handlerOutageStatusStore.clear(queue);
                 reported = false;

@@ -110,7 +110,7 @@ final class CursorFailures {
         } else {
             dispatcher.release(call, () -> reader.evict(entity));
             Duration pause = retryTracker.nextRetryIn(now).orElse(Duration.ZERO);
-            delivery.reporter.failed(failure, record, delivery.cursorState.position(), pause);
+            delivery.reporter.failed(failure, record, delivery.cursorState.position(), pause, retryTracker.size() == 1);
         }
     }
 

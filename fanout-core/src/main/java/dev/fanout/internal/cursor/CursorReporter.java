@@ -3,11 +3,13 @@ package dev.fanout.internal.cursor;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.Event;
+import dev.fanout.FailureKind;
 import dev.fanout.FanoutListener;
 import dev.fanout.Outcome;
 import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.lag.HandlerTimes;
 import dev.fanout.internal.lag.PartitionFailureBuffer;
+import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.HangListener;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Cursors.Advance;
@@ -17,6 +19,9 @@ import dev.fanout.spi.Distances.Failed;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.FailureFacts.FailedEvent;
+import dev.fanout.spi.internal.FailureFacts.Failure;
+import dev.fanout.spi.internal.FailureFacts.Kind;
 import dev.fanout.spi.internal.ScheduledRetries;
 import dev.fanout.spi.internal.engine.SerialProjection;
 import dev.fanout.spi.internal.engine.SharedTransaction;
@@ -59,8 +64,14 @@ public final class CursorReporter implements HangListener {
     }
 
     /** Stores a cause of failure for the status. */
-    void store(String cause) {
-        node.failureBuffer().add(new Failed(attachment.no(), partition, cause));
+    void store(String cause, Kind kind, @Nullable FailedEvent event) {
+        node.failureBuffer().add(new Failure(new Failed(attachment.no(), partition, cause), kind, event));
+    }
+
+    /** A handler can request any pause, but a store cannot hold any time. */
+    private static FailedEvent describe(Event event, Duration pause, boolean suspect) {
+        Duration retryIn = Duration.ofNanos(AsyncCalls.nanos(pause));
+        return new FailedEvent(event.entity(), event.type(), event.version(), retryIn, suspect);
     }
 
     /** Reports a committed checkpoint. */
@@ -79,9 +90,23 @@ public final class CursorReporter implements HangListener {
 
     /** Reports a failed attempt that is retried after {@code pause}. Tolerates a cause whose message throws. */
     void failed(Outcome failedOutcome, @Nullable LogRecord record, long position, Duration pause) {
+        failed(failedOutcome, record, position, pause, false);
+    }
+
+    /** Also takes whether the record's entity is the only one of the partition that fails. */
+    void failed(Outcome failedOutcome, @Nullable LogRecord record, long position, Duration pause, boolean alone) {
         failures++;
-        store(policy.explain(failedOutcome));
         Throwable cause = failedOutcome instanceof Outcome.Failed thrown ? thrown.cause() : null;
+        boolean suspect = alone && cause != null && FailureKind.of(cause) != FailureKind.LIKELY_OUTAGE;
+        store(
+                policy.explain(failedOutcome),
+                FailurePolicy.kindOf(failedOutcome),
+                record == null
+                        ? null
+                        : describe(
+                                record.event(),
+                                pause,
+                                suspect && !record.event().erased()));
         if (failures == 1) {
             warnThrottled(
                     "failed a delivery",
@@ -117,20 +142,24 @@ public final class CursorReporter implements HangListener {
 
     /** Records a failure of the worker itself, as opposed to the child. The worker's runner logs it and retries. */
     void stepFailed(RuntimeException cause) {
-        store(FailurePolicy.describe(Outcome.failed(cause)));
+        store(FailurePolicy.describe(Outcome.failed(cause)), FailurePolicy.kindOf(Outcome.failed(cause)), null);
     }
 
     /** Reports a call that has not returned despite an interrupt, and so needs an operator. */
     @Override
-    public void hangs(Duration elapsed) {
+    public void hangs(Duration elapsed, @Nullable Event event) {
         LOG.warn(
-                "child={} partition={} elapsed={} a call of its projection or filter was interrupted and does not return;"
+                "child={} partition={} elapsed={}{} a call of its projection or filter was interrupted and does not return;"
                         + " its events are blocked until it does: find the call in a thread dump, and"
                         + " restart the process if it never will",
                 child,
                 partition,
-                elapsed);
-        store("a call was interrupted after " + elapsed + " and does not return");
+                elapsed,
+                event == null ? "" : " entity=" + event.entity() + " version=" + event.version());
+        store(
+                "a call was interrupted after " + elapsed + " and does not return",
+                Kind.HANGING,
+                event == null ? null : describe(event, Duration.ZERO, false));
         listener.hanging(child, partition, elapsed);
     }
 
@@ -197,7 +226,7 @@ public final class CursorReporter implements HangListener {
                 record.event().version(),
                 blocked.attempts(),
                 FailurePolicy.summarize(failure));
-        store(blocked.cause());
+        store(blocked.cause(), FailurePolicy.kindOf(failure), null);
         listener.parked(child, partition, record.event(), FailurePolicy.summarize(failure));
         node.waiterRegistry().parked(child, record.event().entity());
     }

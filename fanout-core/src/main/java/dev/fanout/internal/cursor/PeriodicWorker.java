@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cursor;
 
+import dev.fanout.Outcome;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.cluster.Resource;
+import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.runtime.FailureText;
@@ -190,7 +192,7 @@ public final class PeriodicWorker implements Worker {
         }
         Duration delay = backoff.delay(failures);
         dueAt = now() + delay.toNanos();
-        reporter.store(FailureText.full(failure));
+        reporter.store(FailureText.full(failure), FailurePolicy.kindOf(Outcome.failed(failure)), null);
         context.listener().failed(name, child.partition().partition(), failures, failure, delay);
     }
 

@@ -7,6 +7,7 @@ import dev.fanout.Outcome;
 import dev.fanout.internal.delivery.ProjectionInvoker.ProjectionCall;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.runtime.ContextCalls;
+import dev.fanout.internal.runtime.MdcScope;
 import dev.fanout.spi.internal.engine.SharedTransaction;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,13 +94,13 @@ final class EventLoop {
     private boolean call(Event event) {
         current = event;
         Outcome outcome;
-        watchdog.begin();
+        watchdog.begin(event);
         try {
             if (context != null && opened == null) {
                 opened = ContextCalls.open(context, event.entity().tenant());
             }
             List<Event> single = List.of(event);
-            outcome = DeliveryResult.of(single, projection.apply(single))
+            outcome = DeliveryResult.of(single, MdcScope.call(() -> projection.apply(single)))
                     .outcomes()
                     .get(0);
         } catch (Throwable failure) {

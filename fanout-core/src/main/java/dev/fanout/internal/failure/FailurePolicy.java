@@ -6,9 +6,11 @@ import dev.fanout.CodecException;
 import dev.fanout.FailureKind;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
+import dev.fanout.VersionConflictException;
 import dev.fanout.internal.failure.FailureState.Fact;
 import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.Throwables;
+import dev.fanout.spi.internal.FailureFacts;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -53,6 +55,22 @@ public record FailurePolicy(
      * Minimum pause after {@code Outcome.Retry}, so that a struggling target is not called thousands of times a second.
      */
     private static final Duration MIN_RETRY_PAUSE = Duration.ofMillis(10);
+
+    /** The packages of the language's own exceptions. Clients also use the {@link #GENERAL} ones for an unreachable store. */
+    private static final Set<String> LANGUAGE =
+            Set.of("java.lang", "java.util", "java.time", "java.time.format", "kotlin");
+
+    private static final Set<Class<?>> GENERAL = Set.of(
+            Throwable.class,
+            Error.class,
+            Exception.class,
+            RuntimeException.class,
+            IllegalStateException.class,
+            InterruptedException.class);
+
+    /** The transient failures with which a running store rejects a stale write. */
+    private static final Set<String> CONFLICT_RULES =
+            Set.of("class name contains OptimisticLock", "class name contains StaleState");
 
     /** Returns the policy of a child. The child is null for a consumer of a queue that another process declares. */
     public static FailurePolicy of(@Nullable ChildSpec<?> child, Settings settings) {
@@ -189,6 +207,39 @@ public record FailurePolicy(
         return failedOutcome instanceof Outcome.Failed failed && FailureKind.of(failed.cause()) == FailureKind.OUTAGE;
     }
 
+    /** Returns what a failure points to. A child's lists do not matter here, because they only decide about retries. */
+    public static FailureFacts.Kind kindOf(Outcome failure) {
+        boolean ofHandler = failure instanceof Outcome.Failed failed
+                && switch (FailureKind.of(failed.cause())) {
+                    case OUTAGE -> false;
+                    case UNDECODABLE -> true;
+                    case LIKELY_OUTAGE ->
+                        FailureKind.transientRule(failed.cause())
+                                .filter(CONFLICT_RULES::contains)
+                                .isPresent();
+                    case UNSPECIFIC -> pointsToHandler(Throwables.chain(failed.cause()));
+                };
+        return ofHandler ? FailureFacts.Kind.HANDLER : FailureFacts.Kind.OTHER;
+    }
+
+    /** The SQLState classes 22 and 23 are invalid values and violated constraints. */
+    private static boolean pointsToHandler(List<Throwable> chain) {
+        Class<?> root = chain.get(chain.size() - 1).getClass();
+        return (LANGUAGE.contains(root.getPackageName()) && !GENERAL.contains(root))
+                || chain.stream()
+                        .anyMatch(link -> link instanceof VersionConflictException
+                                || sqlState(link).matches("2[23]..."));
+    }
+
+    /** Uses reflection, because the core does not depend on JDBC. */
+    private static String sqlState(Throwable failure) {
+        try {
+            return String.valueOf(failure.getClass().getMethod("getSQLState").invoke(failure));
+        } catch (ReflectiveOperationException | LinkageError none) {
+            return "";
+        }
+    }
+
     /** Returns the pause that a projection requested, but at least 10 ms. */
     public static Duration pause(Outcome.Retry retry) {
         return retry.after().compareTo(MIN_RETRY_PAUSE) < 0 ? MIN_RETRY_PAUSE : retry.after();
@@ -215,7 +266,8 @@ public record FailurePolicy(
     public String explain(Outcome failure) {
         if (failure instanceof Outcome.Failed failed) {
             Class<?> listed = listed(failed.cause(), FailureKind.of(failed.cause()));
-            if (listed != null) {
+            // Every @FanoutHandler lists Throwable, which says nothing about the failure.
+            if (listed != null && (listed != Throwable.class || !retryOn.contains(listed))) {
                 String text = FailureText.full(failed.cause());
                 return retryOn.contains(listed)
                         ? FailureText.withRule(text, "retryOn " + listed.getSimpleName())

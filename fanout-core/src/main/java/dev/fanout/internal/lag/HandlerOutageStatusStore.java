@@ -5,6 +5,8 @@ import dev.fanout.Status;
 import dev.fanout.spi.Distances.Failed;
 import dev.fanout.spi.Distances.Place;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.FailureFacts.Failure;
+import dev.fanout.spi.internal.FailureFacts.Kind;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -43,20 +45,21 @@ public final class HandlerOutageStatusStore {
      * @param duration how long no item has succeeded
      * @param cause the handler's last failure
      */
-    public void report(String queue, Duration duration, String cause) {
-        write(queue, PREFIX + "no item has succeeded for " + duration.toSeconds() + " s; last failure: " + cause);
+    public void report(String queue, Duration duration, String cause, Kind kind) {
+        write(queue, PREFIX + "no item has succeeded for " + duration.toSeconds() + " s; last failure: " + cause, kind);
     }
 
     /** Withdraws the report about a queue. */
     public void clear(String queue) {
-        write(queue, "a consumer was starved until now");
+        write(queue, "a consumer was starved until now", Kind.OTHER);
     }
 
-    private void write(String queue, String text) {
+    private void write(String queue, String text, Kind kind) {
         store.attachments().all().stream()
                 .filter(stored -> stored.attachment().child().equals(queue))
-                .forEach(stored -> store.distances()
-                        .failed(List.of(new Failed(stored.attachment().no(), 0, text))));
+                .forEach(stored -> PartitionFailureBuffer.write(
+                        store,
+                        List.of(new Failure(new Failed(stored.attachment().no(), 0, text), kind, null))));
     }
 
     /** Returns whether a stored failure is the report of a starved queue. */

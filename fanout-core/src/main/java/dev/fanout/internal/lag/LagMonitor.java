@@ -15,13 +15,13 @@ import dev.fanout.internal.runtime.PoolLimiter;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Distances.Failed;
 import dev.fanout.spi.Distances.Lane;
 import dev.fanout.spi.Distances.Place;
 import dev.fanout.spi.Distances.Reading;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.FailureFacts.Failure;
 import dev.fanout.spi.internal.PoolUsage;
 import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
@@ -180,10 +180,10 @@ public final class LagMonitor implements Worker {
     }
 
     private void storeFailures() {
-        List<Failed> pending = failureBuffer.pending();
+        List<Failure> pending = failureBuffer.pending();
         if (!pending.isEmpty()) {
             storeAt = platform.nanoTime() + STORE_INTERVAL;
-            store.distances().failed(pending);
+            PartitionFailureBuffer.write(store, pending);
             failureBuffer.stored(pending);
         }
     }

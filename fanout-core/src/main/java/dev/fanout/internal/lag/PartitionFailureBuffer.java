@@ -3,6 +3,9 @@ package dev.fanout.internal.lag;
 
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.spi.Distances.Failed;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.FailureFacts;
+import dev.fanout.spi.internal.FailureFacts.Failure;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -11,7 +14,7 @@ import java.util.Map;
 public final class PartitionFailureBuffer {
 
     private final WarningThrottle warnings;
-    private final Map<PartitionKey, Failed> pending = new LinkedHashMap<>();
+    private final Map<PartitionKey, Failure> pending = new LinkedHashMap<>();
     private volatile Runnable onPending = () -> {};
 
     private record PartitionKey(int attachment, int partition) {}
@@ -31,23 +34,33 @@ public final class PartitionFailureBuffer {
     }
 
     /** Records a failure, replacing the partition's previous one. */
-    public void add(Failed failed) {
+    public void add(Failure failure) {
+        Failed failed = failure.failed();
         boolean first;
         synchronized (this) {
             first = pending.isEmpty();
-            pending.put(new PartitionKey(failed.attachment(), failed.partition()), failed);
+            pending.put(new PartitionKey(failed.attachment(), failed.partition()), failure);
         }
         if (first) {
             onPending.run();
         }
     }
 
-    synchronized List<Failed> pending() {
+    /** Stores failures, with their facts if the store can hold them. */
+    static void write(Store<?> store, List<Failure> failures) {
+        store.extension(FailureFacts.class)
+                .ifPresentOrElse(
+                        facts -> facts.failed(failures),
+                        () -> store.distances()
+                                .failed(failures.stream().map(Failure::failed).toList()));
+    }
+
+    synchronized List<Failure> pending() {
         return List.copyOf(pending.values());
     }
 
     /** Removes the stored failures, and keeps any that have replaced them since. */
-    synchronized void stored(List<Failed> failures) {
+    synchronized void stored(List<Failure> failures) {
         pending.values().removeAll(failures);
     }
 }

@@ -5,6 +5,7 @@ import dev.fanout.ChildSpec;
 import dev.fanout.DeliveryContext;
 import dev.fanout.Generations;
 import dev.fanout.Inspectable;
+import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Rebuild;
 import dev.fanout.TransactionalProjection;
@@ -14,6 +15,7 @@ import dev.fanout.internal.cluster.RevokedLeaseTracker;
 import dev.fanout.internal.cursor.ChildRuntime;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.delivery.ForeignVersionDetector;
+import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.lag.StoreProblemReporter;
 import dev.fanout.internal.runtime.ContextCalls;
 import dev.fanout.internal.runtime.FailureText;
@@ -38,6 +40,7 @@ import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.FailureFacts.Failure;
 import dev.fanout.spi.internal.IncompleteRebuilds;
 import dev.fanout.spi.internal.ProblemKind;
 import dev.fanout.spi.internal.TimerProblems;
@@ -133,7 +136,10 @@ public record RebuildWorkerFactory<T>(
                 },
                 failure -> cursorContext
                         .failureBuffer()
-                        .add(new Failed(attachment.no(), child.partition().partition(), FailureText.full(failure))));
+                        .add(new Failure(
+                                new Failed(attachment.no(), child.partition().partition(), FailureText.full(failure)),
+                                FailurePolicy.kindOf(Outcome.failed(failure)),
+                                null)));
     }
 
     /** Reads the serving generation from the store. A detached child has one too. */

@@ -36,6 +36,7 @@ public final class CallWatchdog implements AutoCloseable {
     private boolean closed;
 
     private long startNanos;
+    private @Nullable Event current;
     /** Nanoseconds from the start of the current call until the next interrupt or report. */
     private long due;
 
@@ -65,7 +66,13 @@ public final class CallWatchdog implements AutoCloseable {
     }
 
     /** Marks the start of a call. */
-    public synchronized void begin() {
+    public void begin() {
+        begin(null);
+    }
+
+    /** Marks the start of a call, whose event a report names. */
+    public synchronized void begin(@Nullable Event event) {
+        current = event;
         running = true;
         interrupted = false;
         hangReported = false;
@@ -109,7 +116,7 @@ public final class CallWatchdog implements AutoCloseable {
      * filter may have swallowed a failure. Accepting {@code false} would then silently lose the event.
      */
     public boolean test(Predicate<Event> function, Event event) {
-        begin();
+        begin(event);
         boolean passes;
         try {
             passes = function.test(event);
@@ -159,9 +166,10 @@ public final class CallWatchdog implements AutoCloseable {
             CallThread.interruptCall(thread);
         } else if (hangListener != null) {
             HangListener to = hangListener;
+            Event event = current;
             hangReported = true;
             // Listeners are application code and must not block the shared timer thread.
-            platform.execute(() -> to.hangs(Duration.ofNanos(elapsed)));
+            platform.execute(() -> to.hangs(Duration.ofNanos(elapsed), event));
         }
         while (due <= elapsed) {
             due = due > Long.MAX_VALUE / 2 ? Long.MAX_VALUE : 2 * due;

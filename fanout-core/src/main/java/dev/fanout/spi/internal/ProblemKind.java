@@ -51,7 +51,8 @@ public enum ProblemKind {
             the root exception; `starved:` means that a queue's handler fails for every item.
             Remedy: Fix the cause. fanout retries, and may park an event that keeps failing."""),
     HANDLER_FAILING(Rule.VARIES, """
-            Deliveries fail with an exception that points to the code or the event, such as a `NullPointerException`.
+            Deliveries fail with an exception that points to the code or the event, such as a `NullPointerException`,
+            a value too long for its column or an optimistic-lock conflict.
             The gauge `fanout_store_down` counts this kind too.
             Remedy: Fix the handler or filter. fanout retries, and may park an event that keeps failing."""),
     STUCK(Rule.ERROR, """

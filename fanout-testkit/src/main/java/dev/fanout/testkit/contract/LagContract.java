@@ -3,7 +3,9 @@ package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.fanout.EntityRef;
 import dev.fanout.Status;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Declaration;
@@ -14,9 +16,13 @@ import dev.fanout.spi.Distances.OfHistory;
 import dev.fanout.spi.Distances.Place;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Lease;
+import dev.fanout.spi.internal.FailureFacts;
+import dev.fanout.spi.internal.FailureFacts.FailedEvent;
+import dev.fanout.spi.internal.FailureFacts.Failure;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -144,6 +150,37 @@ abstract class LagContract<T> extends RebuildFixture<T> {
                 .filteredOn(place -> place.child().equals("search"))
                 .extracting(place -> place.failure().map(Status.Failure::cause).orElseThrow())
                 .containsExactly("still down", "slow\uFFFD");
+    }
+
+    @Test
+    void the_facts_of_a_failure_last_until_another_failure_replaces_it() throws Exception {
+        assumeTrue(store.extension(FailureFacts.class).isPresent());
+        FailureFacts facts = store.extension(FailureFacts.class).orElseThrow();
+        publishThree();
+        int search = child("search").no();
+        FailedEvent due = new FailedEvent(read(assets(0)).get(0).event().entity(), "changed", 2, Duration.ZERO, true);
+        Failure bug = new Failure(new Failed(search, 0, "bug"), FailureFacts.Kind.HANDLER, due);
+        Failure down = new Failure(new Failed(search, 1, "down"), FailureFacts.Kind.OTHER, null);
+
+        facts.failed(List.of(down, bug));
+        assertThat(facts.read(child("search"))).containsExactly(bug, down);
+        assertThat(facts.read(child("table"))).isEmpty();
+        assertThat(place("search", 0).failure().map(Status.Failure::cause)).contains("bug");
+
+        // An earlier release stores only the text.
+        store.distances().failed(List.of(bug.failed()));
+        assertThat(facts.read(child("search"))).containsExactly(down);
+
+        FailedEvent later = new FailedEvent(due.entity(), "changed", 3, Duration.ofHours(1), false);
+        facts.failed(List.of(new Failure(bug.failed(), bug.kind(), later)));
+        assertThat(Objects.requireNonNull(facts.read(child("search")).get(0).event())
+                        .retryIn())
+                .isBetween(Duration.ofMinutes(50), Duration.ofHours(1));
+
+        // The store keeps no id of its own.
+        FailedEvent unknown = new FailedEvent(EntityRef.of("asset", "gone"), "changed", 1, Duration.ZERO, true);
+        facts.failed(List.of(new Failure(bug.failed(), bug.kind(), unknown)));
+        assertThat(facts.read(child("search")).get(0).event()).isNull();
     }
 
     @Test

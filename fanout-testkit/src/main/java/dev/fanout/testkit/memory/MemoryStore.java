@@ -33,6 +33,7 @@ import dev.fanout.spi.internal.DeclaredDelays;
 import dev.fanout.spi.internal.ErasureEvidence;
 import dev.fanout.spi.internal.EventDiscards;
 import dev.fanout.spi.internal.Extensions;
+import dev.fanout.spi.internal.FailureFacts;
 import dev.fanout.spi.internal.FilterHistories;
 import dev.fanout.spi.internal.GateCommits;
 import dev.fanout.spi.internal.HistoryPolicies;
@@ -116,6 +117,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         extensions.register(PendingChanges.class, documentChanges);
         extensions.register(ErasureEvidence.class, erasures);
         extensions.register(FilterHistories.class, attachments);
+        extensions.register(FailureFacts.class, new MemoryFailureFacts(database, nodeConnection));
         extensions.register(CrashNotes.class, leases);
         extensions.register(EventDiscards.class, new MemoryEventDiscards(database, nodeConnection));
         extensions.register(GateCommits.class, GateCommits.SUPPORTED);

@@ -4,9 +4,16 @@ package dev.fanout.testkit.memory;
 import dev.fanout.Status;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Distances.Failed;
+import dev.fanout.spi.internal.FailureFacts.FailedEvent;
+import dev.fanout.spi.internal.FailureFacts.Failure;
+import dev.fanout.spi.internal.FailureFacts.Kind;
 import dev.fanout.testkit.memory.CursorTable.CursorKey;
+import dev.fanout.testkit.memory.EntityTable.EntityRow;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntPredicate;
@@ -18,7 +25,10 @@ final class ProgressTable {
     private final Map<Integer, Instant> polls = new HashMap<>();
     private final Map<CursorKey, Instant> advances = new HashMap<>();
     private final Map<CursorKey, Status.Failure> failures = new HashMap<>();
+    private final Map<CursorKey, Facts> facts = new HashMap<>();
     private final UndoLog undoLog;
+
+    private record Facts(Kind kind, long entityNo, String type, long version, Instant retryAt, boolean suspect) {}
 
     ProgressTable(UndoLog undoLog) {
         this.undoLog = undoLog;
@@ -41,7 +51,45 @@ final class ProgressTable {
         return Optional.ofNullable(advances.get(cursorKey));
     }
 
+    void failed(Failure failure, Instant now, EntityTable entities) {
+        failed(failure.failed(), now);
+        FailedEvent event = failure.event();
+        undoLog.put(
+                facts,
+                new CursorKey(failure.failed().attachment(), failure.failed().partition()),
+                event == null
+                        ? new Facts(failure.kind(), -1, "", 0, now, false)
+                        : new Facts(
+                                failure.kind(),
+                                entities.row(event.entity()).map(EntityRow::no).orElse(-1L),
+                                event.type(),
+                                event.version(),
+                                now.plus(event.retryIn()),
+                                event.suspect()));
+    }
+
+    List<Failure> facts(int attachment, Instant now, EntityTable entities) {
+        return facts.entrySet().stream()
+                .filter(entry -> entry.getKey().attachment() == attachment)
+                .sorted(Comparator.comparing(entry -> entry.getKey().partition()))
+                .map(entry -> {
+                    Facts row = entry.getValue();
+                    Duration retryIn =
+                            now.isBefore(row.retryAt()) ? Duration.between(now, row.retryAt()) : Duration.ZERO;
+                    String cause = failure(entry.getKey()).orElseThrow().cause();
+                    return new Failure(
+                            new Failed(attachment, entry.getKey().partition(), cause),
+                            row.kind(),
+                            entities.name(row.entityNo())
+                                    .map(entity ->
+                                            new FailedEvent(entity, row.type(), row.version(), retryIn, row.suspect()))
+                                    .orElse(null));
+                })
+                .toList();
+    }
+
     void failed(Failed failed, Instant now) {
+        undoLog.removeIf(facts, new CursorKey(failed.attachment(), failed.partition())::equals);
         undoLog.put(
                 failures,
                 new CursorKey(failed.attachment(), failed.partition()),
@@ -61,6 +109,7 @@ final class ProgressTable {
     /** Deletes the rows of ended attachments. */
     void sweep(IntPredicate ended) {
         undoLog.removeIf(advances, cursorKey -> ended.test(cursorKey.attachment()));
+        undoLog.removeIf(facts, cursorKey -> ended.test(cursorKey.attachment()));
         undoLog.removeIf(failures, cursorKey -> ended.test(cursorKey.attachment()));
     }
 }

@@ -20,10 +20,12 @@ import dev.fanout.spi.Repartitioning;
 import dev.fanout.spi.Retention;
 import dev.fanout.spi.Tenants;
 import dev.fanout.spi.Wakes;
+import dev.fanout.spi.internal.FailureFacts;
 import dev.fanout.spi.internal.PendingChanges;
 import dev.fanout.spi.internal.SelectiveClaims;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.spi.ForwardingStore;
+import java.util.List;
 import java.util.Optional;
 
 /** Routes a node's store calls through a connection that can fail. Appends use the application's own connections. */
@@ -68,10 +70,28 @@ final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
             // Retention's calls would consume random numbers, and so change the runs of pinned seeds.
             return Optional.empty();
         }
+        if (type == FailureFacts.class) {
+            return store.extension(FailureFacts.class).map(facts -> type.cast(withReliableReads(facts)));
+        }
         return store.extension(type)
                 .map(extension -> route(
                         type,
                         type == SelectiveClaims.class ? type.cast(checked((SelectiveClaims) extension)) : extension));
+    }
+
+    /** The reads change no delivery, and would consume random numbers and so change the runs of pinned seeds. */
+    private FailureFacts withReliableReads(FailureFacts facts) {
+        return new FailureFacts() {
+            @Override
+            public void failed(List<Failure> failures) {
+                route(FailureFacts.class, facts).failed(failures);
+            }
+
+            @Override
+            public List<Failure> read(Layout.Attachment attachment) {
+                return facts.read(attachment);
+            }
+        };
     }
 
     private SelectiveClaims checked(SelectiveClaims selective) {

@@ -70,6 +70,7 @@ record Migration(String version, String script, int checksum) {
         "V39__selective_claims.sql",
         "V40__crash_notes.sql",
         "V41__event_discards.sql",
+        "V42__failure_facts.sql",
     };
 
     static int count() {
