@@ -25,9 +25,15 @@ public final class ProblemLogger {
     /** Bounds the queries where short lag limits make the monitor poll often. */
     private static final long MIN_INTERVAL = Duration.ofSeconds(1).toNanos();
 
-    /** These wait for one lease, because nodes are briefly absent at a start, a restart and the end of an outage. */
-    private static final Set<String> ABSENT_NODES =
-            Set.of(ProblemKind.NO_NODES.id(), ProblemKind.DEAD_NODE.id(), ProblemKind.UNOWNED.id());
+    /**
+     * These wait for one lease. Nodes are briefly absent at a start, a restart and the end of an outage, and a switchover marks
+     * children until their nodes have proved that it lost nothing.
+     */
+    private static final Set<String> OFTEN_BRIEF = Set.of(
+            ProblemKind.NO_NODES.id(),
+            ProblemKind.DEAD_NODE.id(),
+            ProblemKind.UNOWNED.id(),
+            ProblemKind.NEEDS_REBUILD.id());
 
     /** The causes of these can quote the application's rows, which MUST NOT reach the log. */
     private static final Set<String> QUOTING_ROWS = Set.of(
@@ -82,7 +88,7 @@ public final class ProblemLogger {
     }
 
     private boolean isConfirmed(Key key, long now) {
-        return !ABSENT_NODES.contains(key.kind())
+        return !OFTEN_BRIEF.contains(key.kind())
                 || now - firstSeen.computeIfAbsent(key, first -> now)
                         >= engine.engineConfig().settings().leaseLength().toNanos();
     }
