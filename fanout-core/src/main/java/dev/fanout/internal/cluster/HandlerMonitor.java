@@ -14,9 +14,11 @@ import dev.fanout.spi.internal.ProblemKind;
 import dev.fanout.spi.internal.engine.HandlerDeclarations.Handler;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -26,32 +28,41 @@ import java.util.stream.Collectors;
  * Reports why a handler of this process does not receive its events. Each survey renews the reports, so they end with their cause
  * or with this node. Not thread-safe.
  *
- * <p>A node advertises each handler as {@code #handler(name classes filter application)}, with fingerprints in the middle.
+ * <p>A node advertises each handler as {@code #handler(name classes filter application)}, with fingerprints in the middle. It
+ * also advertises the fingerprint of each class as {@code #handler-class(name class)}, which nodes before 0.8 do not.
  */
 public final class HandlerMonitor {
 
     private final Store<?> store;
     private final FilterRollout filters;
+    private final Duration leaseLength;
     private final Duration validity;
     private final UnroutedEventMonitor unrouted;
     private final Map<String, Origin> origins = new TreeMap<>();
-    private final Set<String> unattached = new HashSet<>();
+    private final Map<String, Long> unattachedSince = new HashMap<>();
     private List<Problem> reported = List.of();
 
-    private record Origin(String code, String filter, String application) {
+    private record Origin(String code, String filter, String application, Set<String> classes) {
 
         /** Applications with different names may share a handler's code, and two releases of one application may differ in it. */
         boolean isOtherService(Origin other) {
-            return application.equals(other.application)
-                    ? application.isEmpty() && !code.equals(other.code)
-                    : !code.equals(other.code) || !filter.equals(other.filter);
+            if (application.isEmpty() || other.application.isEmpty()) {
+                return !includes(other) && !other.includes(this);
+            }
+            return !application.equals(other.application) && (!code.equals(other.code) || !filter.equals(other.filter));
+        }
+
+        /** A process that has all of another's classes can handle that one's events too. */
+        private boolean includes(Origin other) {
+            return code.equals(other.code) || (!other.classes.isEmpty() && classes.containsAll(other.classes));
         }
     }
 
     public HandlerMonitor(Store<?> store, EngineConfig<?> config, FilterRollout filters) {
         this.store = store;
         this.filters = filters;
-        this.validity = config.settings().leaseLength().plus(config.settings().reconcileInterval());
+        this.leaseLength = config.settings().leaseLength();
+        this.validity = leaseLength.plus(config.settings().reconcileInterval());
         this.unrouted = new UnroutedEventMonitor(store);
         for (Handler handler : config.handlers().handlers()) {
             ChildSpec<?> child = config.children().stream()
@@ -64,7 +75,8 @@ public final class HandlerMonitor {
                     new Origin(
                             Filters.fingerprint(handler.code()),
                             filter.fingerprint(),
-                            config.handlers().application()));
+                            config.handlers().application(),
+                            handler.classes().stream().map(Filters::fingerprint).collect(Collectors.toSet())));
             if (!config.handlers().application().isEmpty()) {
                 filters.origin(
                         handler.name(),
@@ -80,11 +92,16 @@ public final class HandlerMonitor {
         Set<String> all = new HashSet<>();
         origins.forEach(
                 (name, own) -> all.add(prefix(name) + own.code() + " " + own.filter() + " " + own.application() + ")"));
+        origins.forEach((name, own) -> own.classes().forEach(one -> all.add(classPrefix(name) + one + ")")));
         return all;
     }
 
     private static String prefix(String handler) {
         return "#handler(" + handler + " ";
+    }
+
+    private static String classPrefix(String handler) {
+        return "#handler-class(" + handler + " ";
     }
 
     /** Notes that the handlers expect every event from now on. */
@@ -104,12 +121,19 @@ public final class HandlerMonitor {
             if (advertised(name, alive).stream().anyMatch(own::isOtherService)) {
                 shared.add(name);
             }
-            boolean runsRenamed = survey.layout().renamedFrom(name).stream()
-                    .flatMap(renamed -> advertised(renamed.child(), alive).stream())
-                    .anyMatch(successor -> !own.isOtherService(successor));
+            Optional<List<Origin>> successors =
+                    survey.layout().renamedFrom(name).map(renamed -> advertised(renamed.child(), alive));
+            boolean runsRenamed = successors.orElse(List.of()).stream().anyMatch(one -> !own.isOtherService(one));
             if (runsRenamed || (survey.layout().attachment(name).isPresent() && !replaced.contains(name))) {
-                unattached.remove(name);
-            } else if (!unattached.add(name)) { // after a restore, one survey precedes the new attachment
+                unattachedSince.remove(name);
+                return;
+            }
+            // After a restore, one survey precedes the new attachment. A process stores a rename before it joins, so
+            // it gets the lease that `unowned` gives it. The status shows that problem meanwhile.
+            long wait = successors.filter(List::isEmpty).isPresent() ? leaseLength.toNanos() : 0;
+            long now = store.platform().nanoTime();
+            Long since = unattachedSince.putIfAbsent(name, now);
+            if (since != null && now - since >= wait) {
                 found.add(detached(name, survey.layout()));
             }
         });
@@ -124,13 +148,18 @@ public final class HandlerMonitor {
     }
 
     private static List<Origin> advertised(String handler, List<Node> alive) {
-        String prefix = prefix(handler);
         return alive.stream()
-                .flatMap(node -> node.children().stream())
-                .filter(text -> text.startsWith(prefix))
-                .map(text -> text.substring(prefix.length(), text.length() - 1).split(" ", 3))
-                .map(parts -> new Origin(parts[0], parts[1], parts[2]))
+                .flatMap(node -> values(node, prefix(handler)).stream()
+                        .map(text -> text.split(" ", 3))
+                        .map(parts -> new Origin(parts[0], parts[1], parts[2], values(node, classPrefix(handler)))))
                 .toList();
+    }
+
+    private static Set<String> values(Node node, String prefix) {
+        return node.children().stream()
+                .filter(text -> text.startsWith(prefix))
+                .map(text -> text.substring(prefix.length(), text.length() - 1))
+                .collect(Collectors.toSet());
     }
 
     private static Problem conflict(String name, List<Node> alive) {
@@ -144,7 +173,10 @@ public final class HandlerMonitor {
                         + " declare different handlers named '" + name
                         + "'. These share one position, so one misses events",
                 "If they are two services, rename the handler in the one that added it last, and deploy that."
-                        + " If they are two releases, finish the rollout.");
+                        + " If they are two releases, finish the rollout."
+                        + (applications.isEmpty()
+                                ? " Set spring.application.name, so that fanout can tell them apart."
+                                : ""));
     }
 
     private static Problem taken(String name) {

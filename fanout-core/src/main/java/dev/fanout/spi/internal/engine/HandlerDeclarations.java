@@ -28,8 +28,14 @@ public record HandlerDeclarations(
     /**
      * A child that was declared as a handler.
      *
-     * @param code identifies the classes that implement it
+     * @param classes the sorted names of the classes that implement it
      * @param entityTypes the types whose events it expects from every publisher; empty if it names its stream
      */
-    public record Handler(String name, String code, Set<String> entityTypes) {}
+    public record Handler(String name, List<String> classes, Set<String> entityTypes) {
+
+        /** Identifies the classes. Its fingerprint is a stored format. */
+        public String code() {
+            return classes.toString();
+        }
+    }
 }

@@ -213,7 +213,7 @@ public final class HandlerRegistry
                 .sorted()
                 .toList();
         return new HandlerDeclarations.Handler(
-                handler.name(), classes.toString(), handler.stream().isEmpty() ? handler.entities() : Set.of());
+                handler.name(), classes, handler.stream().isEmpty() ? handler.entities() : Set.of());
     }
 
     private boolean receivesEvents() {
