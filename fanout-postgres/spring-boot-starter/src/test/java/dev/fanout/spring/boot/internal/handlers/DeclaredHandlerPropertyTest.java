@@ -38,6 +38,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Runs random deploys, rollbacks, second services and operator commands. After each step, every running process publishes. Each
  * declared handler must receive those events, or the status must name a remedy after which it receives new ones.
  *
+ * <p>The converse runs {@link OrdinaryChanges}, which miss no event, and expects no error in the status or in the log.
+ *
  * <p>The system properties {@code fanout.handlers.seed} and {@code fanout.handlers.seeds} set the first seed and their number.
  */
 @FanoutTest
@@ -63,8 +65,24 @@ class DeclaredHandlerPropertyTest {
     }
 
     static LongStream seeds() {
+        return seedRange(2);
+    }
+
+    static LongStream converseSeeds() {
+        return seedRange(1);
+    }
+
+    private static LongStream seedRange(long count) {
         long first = Long.getLong("fanout.handlers.seed", 1);
-        return LongStream.range(first, first + Long.getLong("fanout.handlers.seeds", 2));
+        return LongStream.range(first, first + Long.getLong("fanout.handlers.seeds", count));
+    }
+
+    @ParameterizedTest
+    @MethodSource("converseSeeds")
+    void ordinary_changes_that_miss_no_event_raise_no_error(long seed) {
+        try (OrdinaryChanges changes = new OrdinaryChanges(seed)) {
+            changes.run();
+        }
     }
 
     @ParameterizedTest

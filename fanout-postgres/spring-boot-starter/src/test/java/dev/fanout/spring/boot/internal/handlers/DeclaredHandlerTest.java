@@ -24,18 +24,23 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** Runs handlers beside older releases and other services. */
 @FanoutTest
 @Tag("long")
 class DeclaredHandlerTest {
 
+    private final TestDatabase database;
     private final Services services;
 
     DeclaredHandlerTest(TestDatabase database) {
+        this.database = database;
         services = new Services(database);
     }
 
@@ -123,6 +128,64 @@ class DeclaredHandlerTest {
         eventually()
                 .untilAsserted(() -> assertThat(next.received(Confirm.class)).containsAll(orders()));
         assertThat(next.problems()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "shop"})
+    void an_application_without_a_name_can_add_a_class_to_a_handler_and_take_a_name(String name) {
+        Service old = services.start("", List.of(Mails.Orders.class));
+        Service next = services.start(name, List.of(Mails.Orders.class, Mails.Customers.class));
+
+        OrdinaryChanges.awaitSurveys(database);
+
+        assertThat(old.problems()).isEmpty();
+        assertThat(next.problems()).isEmpty();
+    }
+
+    @Test
+    void two_services_without_names_conflict_if_each_adds_a_class_to_a_shared_one() {
+        Service first = services.start("", List.of(Mails.Customers.class, Mails.Orders.class));
+        services.start("", List.of(Mails.Customers.class, Mails.MovedOrders.class));
+
+        awaitProblems(first, "name_conflict");
+        assertThat(first.problems().get(0).remedy()).contains("spring.application.name");
+    }
+
+    @Test
+    void a_renamed_handler_is_not_reported_as_detached_while_its_new_release_starts() {
+        Service old = services.start("shop", List.of(Mails.Orders.class), "fanout.lease-length=1m");
+
+        services.start(
+                "shop",
+                List.of(Mails.Orders.class),
+                () -> {
+                    OrdinaryChanges.awaitSurveys(database);
+                    assertThat(old.problems()).extracting(Problem::kind).containsExactly("unowned");
+                },
+                "mail.name=notify",
+                "mail.former=mail");
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void a_rebuild_mark_is_shown_at_once_and_logged_when_it_has_lasted_a_lease(CapturedOutput output) {
+        Service patient = services.start(
+                "shop", List.of(Confirm.class, OrderMail.class), "fanout.lease-length=1m", "fanout.lag.late=3s");
+        database.execute("update fanout.attachment set needs_rebuild = true where child = 'confirm'");
+        awaitProblems(patient, "needs_rebuild");
+        patient.fanout().children().detach("send-mail");
+        eventually().until(() -> output.getAll().contains("problem started kind=handler_detached"));
+        services.stop(patient);
+        assertThat(output).doesNotContain("kind=needs_rebuild");
+
+        services.start(
+                "shop",
+                List.of(Confirm.class),
+                "fanout.lease-length=1s",
+                "fanout.heartbeat-interval=100ms",
+                "fanout.lag.late=3s");
+
+        eventually().until(() -> output.getAll().contains("problem started kind=needs_rebuild"));
     }
 
     @Test

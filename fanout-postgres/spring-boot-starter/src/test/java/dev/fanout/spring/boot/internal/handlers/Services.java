@@ -20,6 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 import org.awaitility.core.ConditionFactory;
 import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -185,6 +186,27 @@ final class Services implements AutoCloseable {
         }
     }
 
+    private record FirstLifecycle(Runnable action) implements SmartLifecycle {
+
+        @Override
+        public void start() {
+            action.run();
+        }
+
+        @Override
+        public void stop() {}
+
+        @Override
+        public boolean isRunning() {
+            return false;
+        }
+
+        @Override
+        public int getPhase() {
+            return Integer.MIN_VALUE;
+        }
+    }
+
     final List<Service> running = new ArrayList<>();
     private final DataSource dataSource;
 
@@ -193,11 +215,20 @@ final class Services implements AutoCloseable {
         dataSource = database.dataSource();
     }
 
+    Services(DataSource dataSource) {
+        this.dataSource = dataSource;
+    }
+
     static ConditionFactory eventually() {
         return await().atMost(Applications.TIMEOUT);
     }
 
     Service start(String name, List<Class<?>> handlers, String... properties) {
+        return start(name, handlers, () -> {}, properties);
+    }
+
+    /** Runs {@code beforeJoining} when the process has stored its declarations, and has yet to start its node. */
+    Service start(String name, List<Class<?>> handlers, Runnable beforeJoining, String... properties) {
         AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
         TestPropertyValues.of(
                         "spring.application.name=" + name,
@@ -208,6 +239,7 @@ final class Services implements AutoCloseable {
                 .applyTo(context);
         context.registerBean(DataSource.class, () -> dataSource, definition -> definition.setDestroyMethodName(""));
         context.registerBean(DataSourceTransactionManager.class, () -> new DataSourceTransactionManager(dataSource));
+        context.registerBean(FirstLifecycle.class, () -> new FirstLifecycle(beforeJoining));
         handlers.forEach(context::register);
         context.register(
                 FanoutAutoConfiguration.class,
