@@ -14,6 +14,7 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Leases;
 import dev.fanout.spi.Leases.Survey;
+import dev.fanout.spi.internal.DeliveryTrace;
 import dev.fanout.spi.internal.DocumentOperations;
 import dev.fanout.spi.internal.NodeVersions;
 import dev.fanout.spi.internal.ParkedSelections;
@@ -34,7 +35,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Inspector} on an engine's store. */
-public final class DefaultInspector implements Inspector {
+public final class DefaultInspector implements Inspector, DeliveryTrace.Source {
 
     private static final int QUEUE_INSTANCE_LIMIT = 1_000;
     private static final int QUEUE_ITEM_LIMIT = 100_000;
@@ -221,6 +222,11 @@ public final class DefaultInspector implements Inspector {
 
     @Override
     public List<Delivery> deliveries(EntityRef entity) {
+        return traces(entity).stream().map(DeliveryTrace::delivery).toList();
+    }
+
+    @Override
+    public List<DeliveryTrace> traces(EntityRef entity) {
         return DeliveryTracer.trace(engine.requireOpen(), Objects.requireNonNull(entity, "entity"));
     }
 

@@ -2,23 +2,31 @@
 package dev.fanout.internal.admin;
 
 import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.Filter;
 import dev.fanout.Inspector.Delivery;
 import dev.fanout.Inspector.Delivery.State;
+import dev.fanout.internal.topology.DeclaredFilter;
 import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.DeliveryTrace;
+import dev.fanout.spi.internal.EventDiscards;
+import dev.fanout.spi.internal.FilterHistories;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * Finds how far one entity's events have reached each child.
  *
- * <p>An excluded event leaves no trace, and this process may not have the child's filter. An event therefore counts as
+ * <p>An excluded event leaves no trace, and this process may not have the child's filter function. An event therefore counts as
  * excluded if it is neither applied nor waiting anywhere. The stages MUST be read in the order in which an event passes
  * them (upstream child, outbox, log, gate), or an event that moves between two reads would be found in none.
  */
@@ -27,12 +35,18 @@ final class DeliveryTracer {
     /** How many records of a partition's backlog are searched for the entity. */
     private static final int SEARCH_LIMIT = 10_000;
 
+    /** How many of the entity's events are searched for one that a child takes. */
+    private static final int EVENT_LIMIT = 1_000;
+
+    private static final long BYTE_LIMIT = 4 << 20;
+
     private final Store<?> store;
     private final Layout layout;
     private final EntityRef entity;
     private final History.Routed routed;
     private final Map<Integer, Boolean> unpublishedByStream = new HashMap<>();
-    private final Map<String, Delivery> deliveries = new TreeMap<>();
+    private final Map<String, Filter> filters = new HashMap<>();
+    private final Map<String, DeliveryTrace> deliveries = new TreeMap<>();
 
     private DeliveryTracer(Store<?> store, EntityRef entity, History.Routed routed) {
         this.store = store;
@@ -41,47 +55,87 @@ final class DeliveryTracer {
         this.routed = routed;
     }
 
-    static List<Delivery> trace(Store<?> store, EntityRef entity) {
+    static List<DeliveryTrace> trace(Store<?> store, EntityRef entity) {
         return store.history()
                 .routed(entity)
                 .map(routed -> new DeliveryTracer(store, entity, routed).traceAll())
                 .orElse(List.of());
     }
 
-    private List<Delivery> traceAll() {
+    private List<DeliveryTrace> traceAll() {
         for (Layout.Stream stream : layout.streams()) {
             if (layout.feeding(stream).isEmpty()) {
-                traceStream(stream, 0, false);
+                traceStream(stream, 0, false, type -> true);
             }
         }
         return List.copyOf(deliveries.values());
     }
 
     /** A child stream can have events of its own, from before it got a parent. */
-    private void traceStream(Layout.Stream stream, long upstreamVersion, boolean heldUpstream) {
+    private void traceStream(
+            Layout.Stream stream, long upstreamVersion, boolean heldUpstream, Predicate<String> forwarded) {
         long version = Math.max(upstreamVersion, routed.versions().getOrDefault(stream.no(), 0L));
         for (Attachment child : layout.attachments()) {
             if (child.stream() != stream.no()) {
                 continue;
             }
-            State state = version == 0 ? State.EXCLUDED : traceChild(stream, child, version, heldUpstream);
+            Predicate<String> own = type -> filter(child).passesType(type);
+            Predicate<String> takes = routed.versions().containsKey(stream.no()) ? own : forwarded.and(own);
+            State state = version == 0 ? State.EXCLUDED : traceChild(stream, child, version, heldUpstream, takes);
             if (child.target().isPresent()) {
                 boolean held = state != State.APPLIED && state != State.EXCLUDED;
-                layout.stream(child.target().getAsInt()).ifPresent(target -> traceStream(target, version, held));
+                layout.stream(child.target().getAsInt()).ifPresent(target -> traceStream(target, version, held, takes));
             }
         }
     }
 
-    private State traceChild(Layout.Stream stream, Attachment child, long version, boolean heldUpstream) {
+    private State traceChild(
+            Layout.Stream stream, Attachment child, long version, boolean heldUpstream, Predicate<String> takes) {
         Gate gate = store.cursors().gate(child, entity);
         boolean waiting = false;
+        OptionalLong backlog = OptionalLong.empty();
         if (!gate.parked() && gate.version() < version) {
-            waiting = heldUpstream || isUnpublished(stream) || mayBeInBacklog(stream, child);
+            waiting = heldUpstream || isUnpublished(stream);
+            backlog = firstInBacklog(stream, child);
+            waiting |= backlog.isPresent();
             gate = store.cursors().gate(child, entity);
         }
         State state = state(child, gate, version, waiting);
-        deliveries.put(child.child(), new Delivery(child.child(), gate.version(), state));
+        List<Long> discarded = store.extension(EventDiscards.class).stream()
+                .flatMap(discards -> discards.discards(child).stream())
+                .filter(discard -> discard.accepted() && discard.entityNo() == routed.entityNo())
+                .map(EventDiscards.Discard::version)
+                .toList();
+        long next = Math.max(gate.version() + 1, backlog.orElse(0));
+        if (next <= version) {
+            next = skip(next, event -> !takes.test(event.type()) || discarded.contains(event.version()));
+        }
+        Delivery delivery = new Delivery(child.child(), gate.version(), state);
+        deliveries.put(child.child(), new DeliveryTrace(delivery, next <= version ? next : 0, discarded));
         return state;
+    }
+
+    /** Returns the first version, from the given one on, that is not known to need no delivery. */
+    private long skip(long from, Predicate<Event> needsNoDelivery) {
+        long next = from;
+        for (Event event : store.history()
+                .readEntity(entity, from - 1, EVENT_LIMIT, BYTE_LIMIT)
+                .events()) {
+            if (event.version() != next || !needsNoDelivery.test(event)) {
+                break;
+            }
+            next++;
+        }
+        return next;
+    }
+
+    private Filter filter(Attachment child) {
+        return filters.computeIfAbsent(
+                child.declared(),
+                name -> store.extension(FilterHistories.class)
+                        .map(stored ->
+                                DeclaredFilter.parse(stored.currentFilter(name)).declarative())
+                        .orElse(Filter.anyType()));
     }
 
     private State state(Attachment child, Gate gate, long version, boolean waiting) {
@@ -105,16 +159,17 @@ final class DeliveryTracer {
                 stream.no(), no -> store.history().unpublished(no).containsKey(routed.entityNo()));
     }
 
-    private boolean mayBeInBacklog(Layout.Stream stream, Attachment child) {
+    /** Returns the lowest version that the cursor has yet to pass, or 0 if the backlog is too long to tell. */
+    private OptionalLong firstInBacklog(Layout.Stream stream, Attachment child) {
         for (int set = layout.reading(child).index(); set < stream.setSizes().size(); set++) {
             int partition = stream.partition(entity, stream.set(set));
             long position = store.cursors().cursor(child, partition).position();
             History.Ahead ahead =
                     store.history().ahead(new StreamPartition(stream.no(), partition), position, SEARCH_LIMIT);
             if (ahead.versions().containsKey(routed.entityNo()) || ahead.next() - position >= SEARCH_LIMIT) {
-                return true;
+                return OptionalLong.of(ahead.versions().getOrDefault(routed.entityNo(), 0L));
             }
         }
-        return false;
+        return OptionalLong.empty();
     }
 }

@@ -29,6 +29,9 @@ public interface FilterHistories {
     /** Reads the histories of those attached children whose filter has ever changed, by name. */
     Map<String, FilterHistory> filterHistories(Collection<String> children);
 
+    /** Reads the current filter of a child, whether or not it has ever changed. */
+    String currentFilter(String child);
+
     /**
      * Adds and removes notes atomically.
      *

@@ -41,6 +41,9 @@ abstract class RolloutContract<T> extends AttachmentFixture<T> {
 
         assertThat(histories().filterHistories(List.of("search", "table", "unknown")))
                 .isEqualTo(Map.of("search", new FilterHistory(FIRST, List.of("", FIRST, SECOND), Set.of())));
+        assertThat(List.of("search", "table", "unknown"))
+                .map(histories()::currentFilter)
+                .containsExactly(FIRST, "", "");
     }
 
     @Test

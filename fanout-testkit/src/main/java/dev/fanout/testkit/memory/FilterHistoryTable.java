@@ -30,7 +30,7 @@ final class FilterHistoryTable {
         this.undoLog = undoLog;
     }
 
-    private FilterHistory of(String child) {
+    FilterHistory of(String child) {
         return histories.getOrDefault(child, UNFILTERED);
     }
 

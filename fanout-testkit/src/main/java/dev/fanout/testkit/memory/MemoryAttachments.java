@@ -54,6 +54,11 @@ final class MemoryAttachments implements Attachments, DeclaredDelays, FilterHist
     }
 
     @Override
+    public String currentFilter(String child) {
+        return nodeConnection.read(() -> database.layout.filters.of(child).current());
+    }
+
+    @Override
     public void updateFilterHistory(
             String child, Set<String> added, Set<String> removed, String replaced, String replacement) {
         nodeConnection.write(() -> {

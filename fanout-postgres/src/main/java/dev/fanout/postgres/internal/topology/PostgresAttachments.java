@@ -95,6 +95,18 @@ public final class PostgresAttachments implements Attachments, DeclaredDelays, F
     }
 
     @Override
+    public String currentFilter(String child) {
+        return connectionRunner.autocommit("reading the filter of " + child, connection -> {
+            try (NamedStatement call = statements.prepare(connection, "topology/read-current-filter")) {
+                call.set("child", child);
+                try (ResultSet row = call.executeQuery()) {
+                    return row.next() ? row.getString(1) : "";
+                }
+            }
+        });
+    }
+
+    @Override
     public void updateFilterHistory(
             String child, Set<String> added, Set<String> removed, String replaced, String replacement) {
         connectionRunner.transaction("updating the filter history of " + child, connection -> {

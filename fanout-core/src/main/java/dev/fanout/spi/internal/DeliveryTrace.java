@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spi.internal;
+
+import dev.fanout.EntityRef;
+import dev.fanout.Inspector;
+import dev.fanout.Inspector.Delivery;
+import dev.fanout.Inspector.Delivery.State;
+import java.util.List;
+
+/**
+ * A {@link Delivery} with the details that the command line and the console show.
+ *
+ * @param nextVersion the lowest version that the child takes, and has neither applied nor given up; 0 if there is none.
+ *     Only event types are compared, and a pruned event counts as taken
+ * @param discardedVersions the versions that an operator has given up singly, ascending
+ */
+public record DeliveryTrace(Delivery delivery, long nextVersion, List<Long> discardedVersions) {
+
+    /** An inspector that knows the details. */
+    public interface Source {
+        List<DeliveryTrace> traces(EntityRef entity);
+    }
+
+    /** Reads one trace for each of {@link Inspector#deliveries}. */
+    public static List<DeliveryTrace> read(Inspector inspector, EntityRef entity) {
+        return inspector instanceof Source source
+                ? source.traces(entity)
+                : inspector.deliveries(entity).stream()
+                        .map(delivery -> new DeliveryTrace(delivery, delivery.appliedVersion() + 1, List.of()))
+                        .toList();
+    }
+
+    /** Returns whether the child has applied or given up the latest event that it takes. */
+    public boolean isCaughtUp() {
+        return delivery.state() == State.APPLIED || (delivery.state() == State.EXCLUDED && nextVersion == 0);
+    }
+
+    /** Returns whether the latest event that the child takes was given up. */
+    public boolean isDiscarded() {
+        return isCaughtUp() && discardedVersions.stream().anyMatch(version -> version >= delivery.appliedVersion());
+    }
+
+    /** Returns whether {@link #nextVersion} is on its way to the child, which includes being retried. */
+    public boolean isWaiting() {
+        return nextVersion > 0 && (delivery.state() == State.PENDING || delivery.state() == State.PAUSED);
+    }
+}
