@@ -5,6 +5,8 @@ import dev.fanout.Children;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.ParkedEntity;
+import dev.fanout.spi.internal.DiscardRefusals;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +31,7 @@ import picocli.CommandLine.Parameters;
 final class ParkedCommands {
 
     private static final int CAUSES = 20;
+    private static final Duration OWNER_TIMEOUT = Duration.ofMinutes(2);
 
     private static Map<String, Object> json(ParkedEntity parked) {
         return Json.object(
@@ -69,6 +72,10 @@ final class ParkedCommands {
         String options = Text.tenantOption(entity.tenant())
                 + (instance == null ? "" : " --instance=" + Text.shellWord(instance));
         return session.command("parked " + verb + options, child, entity.type(), entity.id());
+    }
+
+    static String discardCommand(Session session, String child, EntityRef entity, long version) {
+        return command(session, "discard --event-version " + version, child, null, entity);
     }
 
     private static Exit requested(Session session, String child, String action, long entities) {
@@ -256,7 +263,13 @@ final class ParkedCommands {
                     .ifPresent(failed -> lines.add("Payload:  " + Json.oneLine(failed.payload())));
             lines.add("");
             lines.add("After the fix: " + command(session, "requeue", child, instance, entity));
-            lines.add("To give up:    " + command(session, "discard", child, instance, entity));
+            if (instance == null) {
+                lines.add("To give up only this event: " + discardCommand(session, child, entity, parked.version()));
+            }
+            if (instance != null || parked.waiting() > 1) {
+                lines.add("To drop " + Text.count(parked.waiting(), "parked event: ", "parked events: ")
+                        + command(session, "discard", child, instance, entity));
+            }
             Map<String, Object> json = json(parked);
             json.put("event", event.map(failed -> Json.event(failed, payloads)));
             session.output().result(json, lines);
@@ -276,7 +289,9 @@ final class ParkedCommands {
         }
     }
 
-    @Command(name = "discard", description = "Drop parked events. Later events are delivered normally.")
+    @Command(
+            name = "discard",
+            description = "Drop parked events, or one failing event. Later events are delivered normally.")
     static final class Discard implements Action {
         @Mixin
         ParkedSelection selection = new ParkedSelection();
@@ -284,9 +299,20 @@ final class ParkedCommands {
         @Mixin
         Confirmation confirmation = new Confirmation();
 
+        @Option(
+                names = "--event-version",
+                paramLabel = "N",
+                description = "Give up only this event of the entity, whether it is being retried or parked."
+                        + " Waits up to 2 minutes for the node that runs the child.")
+        @Nullable
+        Long version;
+
         @Override
         public Exit run(Session session) {
             selection.validate();
+            if (version != null) {
+                return discardEvent(session, selection.child, selection.single(), version);
+            }
             ParkedSelection.ReviewedDiscard discard = selection.review(session);
             confirmation.require(
                     session,
@@ -298,6 +324,39 @@ final class ParkedCommands {
                             "nothing was discarded: the parked events have changed since they were counted",
                             "Run the command again. If they keep changing, pause " + selection.child + " first."));
             return requested(session, selection.child, "discard", entities);
+        }
+
+        private Exit discardEvent(Session session, String child, EntityRef entity, long number) {
+            long latest = TraceCommand.latestVersion(session, entity);
+            if (number < 1 || number > latest) {
+                throw new CommandFailure(
+                        Exit.FAILED, entity + " has no version " + number, "Give a version from 1 to " + latest + ".");
+            }
+            String event = "version " + number + " of " + entity;
+            confirmation.require(session, "discard " + event + ", which " + child + " then never receives");
+            Children.DiscardResult result =
+                    session.fanout().children().discardEvent(child, entity, number, OWNER_TIMEOUT);
+            if (result != Children.DiscardResult.DISCARDED) {
+                throw new CommandFailure(
+                        Exit.FAILED,
+                        "nothing was changed: " + event + " was not discarded",
+                        DiscardRefusals.explain(result, child, number));
+            }
+            session.output()
+                    .result(
+                            Json.object(
+                                    "child",
+                                    child,
+                                    "action",
+                                    "discard",
+                                    "entities",
+                                    1,
+                                    "entity",
+                                    entity,
+                                    "version",
+                                    number),
+                            "Discarded " + event + ". " + child + " continues with the entity's later events.");
+            return Exit.OK;
         }
     }
 }

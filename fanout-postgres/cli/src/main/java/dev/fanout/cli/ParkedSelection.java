@@ -5,6 +5,7 @@ import dev.fanout.Children;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntities;
 import dev.fanout.ParkedEntity;
+import dev.fanout.spi.internal.DeliveryTrace;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
@@ -62,6 +63,16 @@ final class ParkedSelection {
             throw CommandFailure.usage(
                     "an instance's entities are not grouped by cause", "Give TYPE ID instead of --cause.");
         }
+    }
+
+    /** Returns the entity of which a single event is to be discarded. */
+    EntityRef single() {
+        if (type == null || id == null || instance != null) {
+            throw CommandFailure.usage(
+                    "--event-version names an event of one entity",
+                    "Give TYPE ID, without --cause, --all or --instance.");
+        }
+        return tenant.entity(type, id);
     }
 
     long requeue(Session session) {
@@ -141,9 +152,13 @@ final class ParkedSelection {
     }
 
     private static CommandFailure notParked(Session session, String child, EntityRef entity) {
-        return new CommandFailure(
-                Exit.FAILED,
-                entity + " is not parked in " + child,
-                "Check the type, the id and --tenant: " + session.command("parked list", child));
+        String remedy = DeliveryTrace.read(session.fanout().inspect(), entity).stream()
+                .filter(trace -> trace.delivery().child().equals(child) && trace.isWaiting())
+                .map(trace -> "Its version " + trace.nextVersion() + " is waiting or being retried. If it can never"
+                        + " succeed, give it up: "
+                        + ParkedCommands.discardCommand(session, child, entity, trace.nextVersion()))
+                .findFirst()
+                .orElse("Check the type, the id and --tenant: " + session.command("parked list", child));
+        return new CommandFailure(Exit.FAILED, entity + " is not parked in " + child, remedy);
     }
 }

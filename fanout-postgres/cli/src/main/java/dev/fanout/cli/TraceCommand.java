@@ -6,10 +6,12 @@ import dev.fanout.Event;
 import dev.fanout.HistoryPage;
 import dev.fanout.Inspector;
 import dev.fanout.ParkedEntity;
+import dev.fanout.spi.internal.DeliveryTrace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -57,8 +59,9 @@ final class TraceCommand implements Action {
         Table children = new Table("CHILD", "STATE", "APPLIED VERSION", "CAUSE");
         List<Map<String, Object>> deliveries = new ArrayList<>();
         List<String> causes = new ArrayList<>();
-        List<Inspector.Delivery> states = session.fanout().inspect().deliveries(entity);
-        for (Inspector.Delivery delivery : states) {
+        List<DeliveryTrace> traces = DeliveryTrace.read(session.fanout().inspect(), entity);
+        for (DeliveryTrace trace : traces) {
+            Inspector.Delivery delivery = trace.delivery();
             Optional<String> cause = delivery.state() == Inspector.Delivery.State.PARKED
                     ? session.fanout()
                             .children()
@@ -66,7 +69,7 @@ final class TraceCommand implements Action {
                             .map(ParkedEntity::cause)
                     : Optional.empty();
             children.add(
-                    delivery.child(), delivery.state(), delivery.appliedVersion(), Text.summary(cause.orElse(""), 200));
+                    delivery.child(), state(trace), delivery.appliedVersion(), Text.summary(cause.orElse(""), 200));
             cause.filter(text -> !text.equals(Text.summary(text, 200))).ifPresent(text -> {
                 causes.addAll(List.of("", "Parked in " + delivery.child() + ":"));
                 causes.addAll(Text.labelled("  ", text));
@@ -79,15 +82,23 @@ final class TraceCommand implements Action {
                     "appliedVersion",
                     delivery.appliedVersion(),
                     "cause",
-                    cause));
+                    cause,
+                    "caughtUp",
+                    trace.isCaughtUp(),
+                    "discardedVersions",
+                    trace.discardedVersions()));
         }
-        Table history = new Table("VERSION", "OCCURRED AT", "EVENT", "NOTE", "PAYLOAD");
+        Table history = new Table("VERSION", "OCCURRED AT", "EVENT", "NOTE", "DISCARDED IN", "PAYLOAD");
         for (Event event : events) {
             history.add(
                     event.version(),
                     event.occurredAt(),
                     event.type(),
                     event.erased() ? "erased" : event.deleted() ? "deleted" : "",
+                    traces.stream()
+                            .filter(trace -> trace.discardedVersions().contains(event.version()))
+                            .map(trace -> trace.delivery().child())
+                            .collect(Collectors.joining(", ")),
                     payloads ? Json.oneLine(event.payload()) : "");
         }
 
@@ -97,7 +108,7 @@ final class TraceCommand implements Action {
                         ? "No delivery is known, because its events are gone."
                         : "Its events reach no child."));
         lines.addAll(causes);
-        lines.addAll(queueNotes(session, states));
+        lines.addAll(queueNotes(session, traces));
         lines.add("");
         lines.addAll(history.linesOr("Its events were pruned."));
         session.output()
@@ -117,11 +128,20 @@ final class TraceCommand implements Action {
         return Exit.OK;
     }
 
+    private static String state(DeliveryTrace trace) {
+        Inspector.Delivery.State state = trace.delivery().state();
+        if (trace.isDiscarded()) {
+            return "discarded";
+        }
+        return state == Inspector.Delivery.State.EXCLUDED && trace.isCaughtUp() ? "caught up" : Text.label(state);
+    }
+
     /** A queue has applied an event once it has enqueued it, which says nothing about its consumers. */
-    private static List<String> queueNotes(Session session, List<Inspector.Delivery> deliveries) {
+    private static List<String> queueNotes(Session session, List<DeliveryTrace> traces) {
         return session.fanout().inspect().queues().stream()
                 .filter(queue -> queue.items() + queue.dead() > 0
-                        && deliveries.stream()
+                        && traces.stream()
+                                .map(DeliveryTrace::delivery)
                                 .anyMatch(delivery ->
                                         delivery.child().equals(queue.queue()) && delivery.appliedVersion() > 0))
                 .map(queue -> "For the queue " + queue.queue() + ", applied means enqueued. It has " + queue.items()

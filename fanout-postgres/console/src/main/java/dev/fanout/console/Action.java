@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.console;
 
+import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,11 @@ record Action(
         }
         AUDIT.info("{} count={}", entry, count);
         return returnUrl + "&done=" + (count == 0 ? Result.UNCHANGED : result) + "&count=" + count;
+    }
+
+    /** Returns the log's fields for an entity, after a space. */
+    static String fields(EntityRef entity) {
+        return " tenant=" + quoted(entity.tenant()) + " type=" + quoted(entity.type()) + " id=" + quoted(entity.id());
     }
 
     /** Quotes a value so that it cannot forge a field or a line of the log. */

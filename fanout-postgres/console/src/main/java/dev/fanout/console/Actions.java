@@ -2,9 +2,11 @@
 package dev.fanout.console;
 
 import dev.fanout.Children;
+import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntities;
 import dev.fanout.Queue;
 import dev.fanout.Rebuilds;
+import dev.fanout.spi.internal.DiscardRefusals;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -16,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 final class Actions {
 
     private static final Duration REBUILD_TIMEOUT = Duration.ofSeconds(10);
+
+    /** Shorter than the deadline of a request, so that the operator sees the result. */
+    private static final Duration OWNER_TIMEOUT = Duration.ofSeconds(15);
 
     private final String name;
     private final Exchange exchange;
@@ -37,6 +42,7 @@ final class Actions {
         return switch (name) {
             case "requeue" -> new ParkedActions(name, exchange, child()).requeue();
             case "discard" -> new ParkedActions(name, exchange, child()).discard();
+            case "discard-event" -> discardEvent();
             case "pause" -> onChild("", null, Result.PAUSED, () -> count(children.pause(child())));
             case "resume" -> onChild("", null, Result.RESUMED, () -> count(children.resume(child())));
             case "rebuild" -> rebuild();
@@ -55,6 +61,39 @@ final class Actions {
 
     private String child() {
         return snapshot.child(exchange.required("child")).name();
+    }
+
+    /** Returns the button that gives up one event, or null in a read-only console. */
+    static @Nullable Model discardEventButton(Exchange exchange, String child, EntityRef entity, long version) {
+        return exchange.button("Discard version " + version + "…", "discard-event", target(child, entity, version));
+    }
+
+    private static String[] target(String child, EntityRef entity, long version) {
+        return new String[] {
+            "child", child, "tenant", entity.tenant(), "type", entity.type(), "id", entity.id(), "version", "" + version
+        };
+    }
+
+    private Action discardEvent() {
+        String child = child();
+        EntityRef entity = exchange.entity();
+        long version = exchange.number("version", 0);
+        if (version == 0) {
+            throw Refusal.invalid("The parameter \"version\" must be 1 or more.");
+        }
+        Page confirmation = confirmation(
+                "Discard one event of " + child + "?",
+                "This discards version " + version + " of the entity " + entity + ". The child " + child
+                        + " will not receive it unless you rebuild it, and continues with the entity's later events.",
+                "Discard");
+        confirmation.model().with("url", exchange.url("/actions/" + name, target(child, entity, version)));
+        return onChild(Action.fields(entity) + " version=" + version, confirmation, Result.EVENT_DISCARDED, () -> {
+            Children.DiscardResult result = children.discardEvent(child, entity, version, OWNER_TIMEOUT);
+            if (result != Children.DiscardResult.DISCARDED) {
+                throw new Refusal(409, "Nothing was changed", DiscardRefusals.explain(result, child, version));
+            }
+            return 1L;
+        });
     }
 
     private Action rebuild() {

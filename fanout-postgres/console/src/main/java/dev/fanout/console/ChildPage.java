@@ -182,7 +182,13 @@ final class ChildPage {
                 .with("fullCause", parked.cause())
                 .with("at", Formats.time(parked.parkedAt()))
                 .with("requeue", exchange.button("Requeue", "requeue", target))
-                .with("discard", exchange.button("Discard…", "discard", target));
+                .with(
+                        "discard",
+                        exchange.button(
+                                parked.waiting() > 1 ? "Discard all " + parked.waiting() + "…" : "Discard…",
+                                "discard",
+                                target))
+                .with("discardEvent", Actions.discardEventButton(exchange, child, entity, parked.version()));
     }
 
     private void addRebuild(Model model, Status status) {

@@ -6,6 +6,9 @@ import dev.fanout.Event;
 import dev.fanout.HistoryPage;
 import dev.fanout.Inspector;
 import dev.fanout.ParkedEntity;
+import dev.fanout.Status;
+import dev.fanout.spi.internal.DeliveryTrace;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -38,7 +41,8 @@ final class EntityPage {
         long before = exchange.number("before", Long.MAX_VALUE);
         HistoryPage bounds = exchange.fanout().history(entity, 0, 1);
         if (bounds.latestVersion() > 0) {
-            List<Inspector.Delivery> deliveries = exchange.fanout().inspect().deliveries(entity);
+            List<DeliveryTrace> deliveries =
+                    DeliveryTrace.read(exchange.fanout().inspect(), entity);
             long last = Math.min(before - 1, bounds.latestVersion());
             long after = Math.max(0, last - PAGE_SIZE);
             List<Model> events = exchange.fanout().history(entity, after, PAGE_SIZE).events().stream()
@@ -54,8 +58,7 @@ final class EntityPage {
                     .withList(
                             "deliveries",
                             deliveries.stream()
-                                    .map(delivery ->
-                                            delivery(exchange, entity, delivery, isQueue(snapshot, delivery.child())))
+                                    .map(trace -> delivery(exchange, snapshot, entity, trace))
                                     .toList())
                     .with("newestUrl", last < bounds.latestVersion() ? url(exchange, entity, "") : "")
                     .with(
@@ -71,11 +74,15 @@ final class EntityPage {
                 "/entity", "tenant", entity.tenant(), "type", entity.type(), "id", entity.id(), "before", before);
     }
 
-    private static Model event(Exchange exchange, Event event, List<Inspector.Delivery> deliveries) {
-        List<String> missing = deliveries.stream()
-                .filter(delivery -> delivery.appliedVersion() < event.version())
-                .map(Inspector.Delivery::child)
-                .toList();
+    private static Model event(Exchange exchange, Event event, List<DeliveryTrace> traces) {
+        List<String> missing = new ArrayList<>();
+        for (DeliveryTrace trace : traces) {
+            if (trace.discardedVersions().contains(event.version())) {
+                missing.add(trace.delivery().child() + " (discarded)");
+            } else if (!trace.isCaughtUp() && trace.delivery().appliedVersion() < event.version()) {
+                missing.add(trace.delivery().child());
+            }
+        }
         return new Model()
                 .with("version", event.version())
                 .with("eventType", event.type())
@@ -91,14 +98,21 @@ final class EntityPage {
                 .anyMatch(child -> child.stored().name().equals(name) && child.kind() == Inspector.Kind.QUEUE);
     }
 
-    private static Model delivery(Exchange exchange, EntityRef entity, Inspector.Delivery delivery, boolean queue) {
+    private static Model delivery(Exchange exchange, Snapshot snapshot, EntityRef entity, DeliveryTrace trace) {
+        Inspector.Delivery delivery = trace.delivery();
+        boolean queue = isQueue(snapshot, delivery.child());
+        boolean retried = trace.isWaiting()
+                && snapshot.status().allChildren().stream()
+                        .filter(partition -> partition.child().equals(delivery.child()))
+                        .flatMap(partition -> partition.failure().stream())
+                        .anyMatch(Status.Failure::current);
         String label = Formats.label(delivery.state());
         Badge badge = switch (delivery.state()) {
             case APPLIED -> queue ? Badge.info("Enqueued") : Badge.ok(label);
             case PENDING, REBUILDING -> Badge.info(label);
             case PARKED -> Badge.bad(label);
             case PAUSED -> Badge.warn(label);
-            case EXCLUDED -> Badge.idle(label);
+            case EXCLUDED -> trace.isCaughtUp() ? Badge.ok("Caught up") : Badge.idle(label);
         };
         Optional<ParkedEntity> parked = delivery.state() == Inspector.Delivery.State.PARKED
                 ? exchange.fanout().children().parked(delivery.child(), entity)
@@ -106,9 +120,14 @@ final class EntityPage {
         return new Model()
                 .with("child", delivery.child())
                 .with("url", exchange.childUrl(delivery.child()))
-                .with("badge", badge.model())
+                .with("badge", (trace.isDiscarded() ? Badge.warn("Discarded") : badge).model())
                 .with("queueUrl", queue ? exchange.url("/queues", "name", delivery.child()) : "")
-                .with("excluded", delivery.state() == Inspector.Delivery.State.EXCLUDED)
+                .with("excluded", delivery.state() == Inspector.Delivery.State.EXCLUDED && !trace.isCaughtUp())
+                .with(
+                        "retried",
+                        retried
+                                ? Actions.discardEventButton(exchange, delivery.child(), entity, trace.nextVersion())
+                                : null)
                 .with("appliedVersion", delivery.appliedVersion())
                 .with("parked", parked.map(found -> ChildPage.parkedRow(exchange, delivery.child(), found)));
     }

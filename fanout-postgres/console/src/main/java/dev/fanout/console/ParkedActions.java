@@ -109,8 +109,7 @@ final class ParkedActions {
 
     private Action action(@Nullable Page confirmation, Result result, Supplier<Long> change) {
         String target = entity != null
-                ? " tenant=" + Action.quoted(entity.tenant()) + " type=" + Action.quoted(entity.type()) + " id="
-                        + Action.quoted(entity.id())
+                ? Action.fields(entity)
                 : cause != null ? " cause=" + Action.quoted(cause) : " scope=all";
         return new Action(
                 name, "child=" + Action.quoted(child) + target, confirmation, exchange.childUrl(child), result, change);

@@ -5,6 +5,7 @@ package dev.fanout.console;
 enum Result {
     REQUEUED("Requested redelivery for %s. The node that runs the child executes the request."),
     DISCARDED("Requested discarding the parked events of %s. The node that runs the child executes the request."),
+    EVENT_DISCARDED("Discarded the event. The child continues with the later events of its entity."),
     ITEMS_REQUEUED("Requeued %s."),
     PAUSED("Paused the child."),
     RESUMED("Resumed the child."),

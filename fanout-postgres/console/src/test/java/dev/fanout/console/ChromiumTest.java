@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.Append;
 import dev.fanout.Fanout;
+import dev.fanout.Filter;
 import dev.fanout.Outcome;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
@@ -97,23 +98,33 @@ class ChromiumTest {
         AtomicBoolean fixed = new AtomicBoolean();
         List<Long> applied = new CopyOnWriteArrayList<>();
         AuditedMaps maps = new AuditedMaps();
-        try (Fanout<Connection> application =
-                        Fanout.builder(PostgresStore.builder(database.dataSource())
-                                        .build())
-                                .stream(
-                                        "orders",
-                                        stream -> stream.entities("order").partitions(2))
-                                .child(
-                                        "shipping",
-                                        child -> child.of("orders").projection(event -> {
-                                            if (!fixed.get()) {
-                                                return Outcome.park(CAUSE);
-                                            }
-                                            applied.add(event.version());
-                                            return Outcome.applied();
-                                        }))
-                                .audit("index", maps.audit())
-                                .build();
+        try (Fanout<Connection> application = Fanout.builder(
+                                PostgresStore.builder(database.dataSource()).build())
+                        .stream("orders", stream -> stream.entities("order").partitions(2))
+                        .child(
+                                "shipping",
+                                child -> child.of("orders").projection(event -> {
+                                    if (!fixed.get()) {
+                                        return Outcome.park(CAUSE);
+                                    }
+                                    applied.add(event.version());
+                                    return Outcome.applied();
+                                }))
+                        .stream("tickets", stream -> stream.entities("ticket").partitions(1))
+                        .child(
+                                "desk",
+                                child -> child.of("tickets").projection(event -> switch (event.type()) {
+                                    case "Parks" -> Outcome.park("too long");
+                                    case "Throws" -> throw new IllegalArgumentException("too long");
+                                    default -> Outcome.applied();
+                                }))
+                        .child(
+                                "opener",
+                                child -> child.of("tickets")
+                                        .filter(Filter.type("Opened"))
+                                        .projection(event -> Outcome.applied()))
+                        .audit("index", maps.audit())
+                        .build();
                 Fanout<Connection> undeclared = Fanout.builder(
                                 PostgresStore.builder(database.dataSource()).build())
                         .build();
@@ -169,8 +180,50 @@ class ChromiumTest {
             assertPageIsSound();
             assertThat(applied).startsWith(1L, 2L);
 
+            discardSingleEvents(application, server);
             repairFindings(application, maps);
         }
+    }
+
+    /** Gives up a parked event that has a good one behind it, and then events that are being retried. */
+    private void discardSingleEvents(Fanout<Connection> application, ConsoleServer server) throws Exception {
+        String entityUrl = server.loginUri().resolve("/entity?type=ticket&id=7").toString();
+        String childUrl = server.loginUri().resolve("/child?name=desk").toString();
+        appendToTicket(application, "Parks");
+        appendToTicket(application, "Opened");
+        browser.get(childUrl);
+        eventually(() -> assertThat(text("#parked button.discard")).isEqualTo("Discard all 2…"));
+        discardEvent("#parked", 1);
+        browser.get(entityUrl);
+        eventually(() -> assertThat(text("tr[data-key=desk] .badge")).isEqualTo("Applied"));
+        assertThat(text("#events")).containsOnlyOnce("desk (discarded)");
+
+        appendToTicket(application, "Throws");
+        discardEvent("tr[data-key=desk]", 3);
+        browser.get(entityUrl);
+        eventually(() -> {
+            assertThat(text("tr[data-key=desk] .badge")).isEqualTo("Discarded");
+            assertThat(text("tr[data-key=opener] .badge")).isEqualTo("Caught up");
+        });
+        assertPageIsSound();
+        browser.get(server.loginUri().resolve("/").toString());
+        eventually(() -> assertThat(find("#all-clear").isDisplayed()).isTrue());
+    }
+
+    private void discardEvent(String within, long version) {
+        String button = within + " button.discard-event";
+        eventually(() -> assertThat(text(button)).isEqualTo("Discard version " + version + "…"));
+        assertPageIsSound();
+        eventually(() -> find(button).sendKeys(Keys.ENTER));
+        eventually(() ->
+                assertThat(text("form.dialog")).contains("version " + version + " of the entity default/ticket/7"));
+        find("#confirm").sendKeys(Keys.ENTER);
+        eventually(() -> assertThat(text("#result")).contains("Discarded the event"));
+    }
+
+    private static void appendToTicket(Fanout<Connection> application, String type) throws Exception {
+        application.inTransaction(
+                tx -> application.append(tx, Append.to("ticket", "7").eventJson(type, "{}")));
     }
 
     /** Runs the script again without stored samples, and records the first labels that it draws for one sample. */

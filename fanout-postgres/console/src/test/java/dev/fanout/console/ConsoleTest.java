@@ -218,6 +218,7 @@ class ConsoleTest {
         for (String action : List.of(
                 "requeue",
                 "discard",
+                "discard-event",
                 "pause",
                 "resume",
                 "rebuild",

@@ -75,7 +75,7 @@ class ParkedPagesTest {
                     }
                     return true;
                 });
-        for (String name : List.of("all", "cause", "entity", "lagging", "requeued", "found-a", "found-b")) {
+        for (String name : List.of("all", "cause", "entity", "single", "lagging", "requeued", "found-a", "found-b")) {
             builder.stream(name + "-in", s -> s.entities(name).partitions(1))
                     .child(name, c -> c.of(name + "-in").projection(projection));
         }
@@ -110,6 +110,24 @@ class ParkedPagesTest {
                     .contains("Rate limits", "the rebuild of all", "operator")
                     .containsPattern("100(/|&#x2F;)min");
         }
+    }
+
+    @Test
+    void the_discard_of_one_event_is_refused_if_the_event_has_succeeded_since_the_question() throws Exception {
+        EntityRef entity = EntityRef.of("single", "a");
+        park(entity, "broken");
+        Browser.Reply question = browser.submit(browser.get("/parked?child=single"), "/discard-event");
+        assertThat(question.html()).contains("discards version 1 of");
+        POISON.remove(entity);
+        node.children().requeue("single", entity);
+        await().atMost(Duration.ofSeconds(30))
+                .until(() -> node.children().parked("single", entity).isEmpty());
+
+        Browser.Reply refusal = browser.submit(question, "/discard-event", "confirmed", "yes");
+
+        assertThat(refusal.status()).isEqualTo(409);
+        assertThat(refusal.html()).contains("Nothing was changed", "has applied version 1");
+        assertThat(APPLIED).contains("single a1");
     }
 
     @ParameterizedTest

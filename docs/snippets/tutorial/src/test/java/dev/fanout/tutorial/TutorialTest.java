@@ -73,10 +73,13 @@ class TutorialTest {
         await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(mail.recipients)
                         .containsExactlyInAnyOrder(
-                                "ben@example.com", "maximiliana.featherstone@example.com", "ada@example.com"));
+                                "ben@example.com",
+                                "maximiliana.featherstone@example.com",
+                                "ada@example.com",
+                                "joe@example.com"));
 
         assertThat(database.column("select item from sale"))
-                .containsExactlyInAnyOrder("teapot", "kettle", "cup", "samovar", "spoon");
+                .containsExactlyInAnyOrder("teapot", "kettle", "cup", "samovar", "spoon", "voucher");
 
         CountDownLatch eightAtOnce = mail.holdUntilConnected(8);
         for (int id = 100; id < 108; id++) {

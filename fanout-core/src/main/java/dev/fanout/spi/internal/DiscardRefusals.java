@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spi.internal;
+
+import dev.fanout.Children.DiscardResult;
+
+/** Explains to an operator why an event was not given up. */
+public final class DiscardRefusals {
+
+    private DiscardRefusals() {}
+
+    /** Returns the cause and the remedy, for any result except {@link DiscardResult#DISCARDED}. */
+    public static String explain(DiscardResult result, String child, long version) {
+        return switch (result) {
+            case DISCARDED -> throw new IllegalArgumentException("the event was discarded");
+            case APPLIED -> child + " has applied version " + version + " or a later one. No action is needed.";
+            case NOT_FAILING ->
+                "Version " + version + " is not being retried in " + child + ", and has not parked the entity."
+                        + " Look up the entity, and name the version that fails.";
+            case REBUILDING -> child + " is being rebuilt. Try again when the rebuild has ended, or cancel it.";
+            case EARLIER_RELEASE ->
+                "The node that runs " + child + " has a release of fanout before 0.8. Upgrade it, or wait until the"
+                        + " entity is parked and discard all of its parked events.";
+            case NO_ANSWER ->
+                "No node has answered for " + child + " in time. Resume it if it is paused, start a node that runs it,"
+                        + " or wait for its running call to end. Then try again.";
+        };
+    }
+}

@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.cli;
+
+import static dev.fanout.cli.Application.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.Append;
+import dev.fanout.Children.DiscardResult;
+import dev.fanout.EntityRef;
+import dev.fanout.Fanout;
+import dev.fanout.Filter;
+import dev.fanout.Outcome;
+import dev.fanout.Projection;
+import dev.fanout.Settings;
+import dev.fanout.postgres.PostgresStore;
+import dev.fanout.spi.internal.DiscardRefusals;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import tools.jackson.databind.JsonNode;
+
+/** Gives up single events, and traces them. Each test has its own child, whose name is also its entity type. */
+@Tag("long")
+@FanoutTest
+class DiscardEventTest {
+
+    private static final List<String> APPLIED = new CopyOnWriteArrayList<>();
+    private static final Set<String> FAILED = ConcurrentHashMap.newKeySet();
+    private static Map<String, String> environment;
+    private static Fanout<Connection> node;
+
+    @BeforeAll
+    static void start(TestDatabase database) {
+        environment = Run.environment(database);
+        Projection projection = event -> {
+            if (event.type().equals("Throws")) {
+                FAILED.add(event.entity().type());
+                throw new IllegalArgumentException("too long");
+            }
+            if (event.type().equals("Parks")) {
+                return Outcome.park("too long");
+            }
+            APPLIED.add(event.entity().type() + event.version());
+            return Outcome.applied();
+        };
+        var builder = Fanout.builder(PostgresStore.of(database.pool(8)))
+                .settings(Settings.defaults()
+                        .pollInterval(Duration.ofMillis(100))
+                        .reconcileInterval(Duration.ofMillis(100)));
+        for (String name : List.of("retried", "parked", "refused", "dropped")) {
+            builder.stream(name + "-in", s -> s.entities(name).partitions(1))
+                    .child(name, c -> c.of(name + "-in").projection(projection));
+        }
+        builder.stream("tickets", s -> s.entities("ticket").partitions(1));
+        for (String type : List.of("Opened", "Closed")) {
+            builder.child(
+                    type.equals("Opened") ? "opener" : "closer",
+                    c -> c.of("tickets").filter(Filter.type(type)).projection(projection));
+        }
+        node = builder.build();
+        node.start();
+    }
+
+    @AfterAll
+    static void stop() {
+        node.close();
+    }
+
+    @Test
+    void one_command_gives_up_an_event_that_is_being_retried() throws Exception {
+        append(EntityRef.of("retried", "1"), "Throws");
+        eventually(() -> FAILED.contains("retried"));
+
+        for (String line : List.of("parked show retried retried 1", "parked discard retried retried 1 --yes")) {
+            assertThat(run(line).exits(4).err())
+                    .contains("is not parked", "fanout parked discard --event-version 1 retried retried 1")
+                    .doesNotContain("Check the type");
+        }
+        assertThat(run("parked show retried retried 2").exits(4).err()).contains("Check the type");
+        assertThat(run("parked discard retried retried 1 --event-version 1")
+                        .exits(5)
+                        .err())
+                .contains("discard version 1 of default/retried/1");
+
+        JsonNode result = run("parked discard retried retried 1 --event-version 1 --yes --json")
+                .exits(0)
+                .json();
+
+        assertThat(result.path("version").asLong()).isOne();
+        assertThat(result.at("/entity/id").asString()).isEqualTo("1");
+        eventually(() -> run("trace retried 1").out().matches("(?s).*retried +discarded.*"));
+        JsonNode delivery = run("trace retried 1 --json").json().at("/deliveries/0");
+        assertThat(delivery.path("state").asString()).isEqualTo("excluded");
+        assertThat(delivery.path("discardedVersions").toString()).isEqualTo("[1]");
+    }
+
+    @Test
+    void the_suggested_command_keeps_the_good_event_behind_a_parked_one() throws Exception {
+        park(new EntityRef("acme", "parked", "1"), "Parks", "Good");
+        String suggested = "parked discard --event-version 1 --tenant=acme parked parked 1";
+
+        assertThat(run("parked show parked parked 1 --tenant acme").exits(0).out())
+                .contains("only this event: fanout " + suggested, "To drop 2 parked events: fanout parked discard");
+        assertThat(run("parked discard parked parked 1 --tenant acme").exits(5).err())
+                .contains("discard 2 parked events");
+        assertThat(run(suggested + " --yes").exits(0).out()).contains("Discarded version 1 of acme/parked/1");
+
+        eventually(() -> APPLIED.contains("parked2"));
+        eventually(() -> run("trace parked 1 --tenant acme").out().matches("(?s).*parked +applied +2.*"));
+        assertThat(run("trace parked 1 --tenant acme").out())
+                .contains("DISCARDED IN")
+                .containsPattern("Parks +parked");
+    }
+
+    @Test
+    void a_refusal_changes_nothing_and_says_why() throws Exception {
+        EntityRef entity = EntityRef.of("refused", "1");
+        append(entity, "Good");
+        park(entity, "Parks", "Good");
+        String command = "parked discard refused refused 1 --yes --event-version ";
+
+        assertThat(run(command + 1).exits(4).err()).contains("nothing was changed", "has applied version 1");
+        assertThat(run(command + 3).exits(4).err()).contains("nothing was changed", "name the version that fails");
+        assertThat(run(command + 4).exits(4).err()).contains("from 1 to 3");
+        run(command + "2 --instance billing").exits(64);
+        run("parked discard refused --all --yes --event-version 2").exits(64);
+        node.children().pause("refused");
+        assertThat(run(command + 2).exits(4).err()).contains("nothing was changed", "Resume it");
+
+        assertThat(node.children().parked("refused", entity).orElseThrow().waiting())
+                .isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "DISCARDED")
+    void every_refusal_names_the_child(DiscardResult result) {
+        assertThat(DiscardRefusals.explain(result, "totals", 7)).contains("totals");
+    }
+
+    @Test
+    void handlers_of_different_event_types_are_both_caught_up() throws Exception {
+        append(EntityRef.of("ticket", "1"), "Opened", "Closed");
+
+        eventually(() -> run("trace ticket 1").out().matches("(?s).*closer +applied +2.*opener +caught up +1.*"));
+
+        JsonNode deliveries = run("trace ticket 1 --json").json().path("deliveries");
+        assertThat(deliveries)
+                .extracting(one -> one.path("caughtUp").asBoolean())
+                .containsExactly(true, true);
+        assertThat(deliveries).extracting(one -> one.path("state").asString()).containsExactly("applied", "excluded");
+    }
+
+    @Test
+    void a_child_that_missed_an_event_of_its_type_is_not_caught_up() throws Exception {
+        EntityRef entity = EntityRef.of("dropped", "1");
+        park(entity, "Parks");
+        run("parked discard dropped dropped 1 --yes").exits(0);
+
+        eventually(() -> run("trace dropped 1").out().matches("(?s).*dropped +excluded.*"));
+        assertThat(run("trace dropped 1 --json")
+                        .json()
+                        .at("/deliveries/0/caughtUp")
+                        .asBoolean())
+                .isFalse();
+
+        append(entity, "Throws");
+        eventually(() -> FAILED.contains("dropped"));
+        assertThat(run("parked show dropped dropped 1").err()).contains("--event-version 2 ");
+    }
+
+    private static void append(EntityRef entity, String... types) throws Exception {
+        for (String type : types) {
+            node.inTransaction(tx -> node.append(tx, Append.to(entity).eventJson(type, "{}")));
+        }
+    }
+
+    private static void park(EntityRef entity, String... types) throws Exception {
+        append(entity, types);
+        eventually(() -> node.children()
+                .parked(entity.type(), entity)
+                .filter(parked -> parked.waiting() == types.length)
+                .isPresent());
+    }
+
+    private static Run run(String line) {
+        return Run.of(environment, line.split(" ", -1));
+    }
+}
