@@ -16,6 +16,7 @@ import dev.fanout.spi.Leases;
 import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.internal.DeliveryTrace;
 import dev.fanout.spi.internal.DocumentOperations;
+import dev.fanout.spi.internal.FailureFacts;
 import dev.fanout.spi.internal.NodeVersions;
 import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.ProblemKind;
@@ -228,6 +229,16 @@ public final class DefaultInspector implements Inspector, DeliveryTrace.Source {
     @Override
     public List<DeliveryTrace> traces(EntityRef entity) {
         return DeliveryTracer.trace(engine.requireOpen(), Objects.requireNonNull(entity, "entity"));
+    }
+
+    @Override
+    public List<FailureFacts.Failure> failures(String child) {
+        Optional<Attachment> attachment =
+                engine.requireOpen().leases().survey().layout().attachment(child);
+        return engine.requireOpen()
+                .extension(FailureFacts.class)
+                .flatMap(facts -> attachment.map(facts::read))
+                .orElse(List.of());
     }
 
     @Override

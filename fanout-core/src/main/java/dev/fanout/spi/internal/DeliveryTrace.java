@@ -19,6 +19,9 @@ public record DeliveryTrace(Delivery delivery, long nextVersion, List<Long> disc
     /** An inspector that knows the details. */
     public interface Source {
         List<DeliveryTrace> traces(EntityRef entity);
+
+        /** Returns {@link FailureFacts#read} for a child; empty if it is not attached. */
+        List<FailureFacts.Failure> failures(String child);
     }
 
     /** Reads one trace for each of {@link Inspector#deliveries}. */

@@ -9,6 +9,9 @@ import dev.fanout.Rate;
 import dev.fanout.RateLimits;
 import dev.fanout.Rebuild;
 import dev.fanout.Status;
+import dev.fanout.spi.internal.DeliveryTrace;
+import dev.fanout.spi.internal.FailureFacts;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -75,6 +78,7 @@ final class ChildPage {
                                 .map(failure -> new Model()
                                         .with("cause", failure.cause())
                                         .with("at", Formats.time(failure.at()))))
+                .withList("retried", retried())
                 .withList(
                         "partitions",
                         child.partitions().stream()
@@ -86,6 +90,31 @@ final class ChildPage {
             addRebuild(model, status);
         }
         return new Page("child", name, 2, model);
+    }
+
+    /** Returns the event that failed last, for each partition in which a failure holds up delivery. */
+    private List<Model> retried() {
+        List<Integer> failing = child.partitions().stream()
+                .filter(partition ->
+                        partition.failure().filter(Status.Failure::current).isPresent())
+                .map(Status.Child::partition)
+                .toList();
+        List<Model> rows = new ArrayList<>();
+        if (!failing.isEmpty() && exchange.fanout().inspect() instanceof DeliveryTrace.Source source) {
+            for (FailureFacts.Failure failure : source.failures(name)) {
+                FailureFacts.FailedEvent event = failure.event();
+                if (event != null && failing.contains(failure.failed().partition())) {
+                    rows.add(new Model()
+                            .with("entity", exchange.entityLink(event.entity()))
+                            .with("eventType", event.type())
+                            .with("version", event.version())
+                            .with(
+                                    "discardEvent",
+                                    Actions.discardEventButton(exchange, name, event.entity(), event.version())));
+                }
+            }
+        }
+        return rows;
     }
 
     private @Nullable Model toggle() {

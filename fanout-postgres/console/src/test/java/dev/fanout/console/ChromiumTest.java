@@ -200,6 +200,8 @@ class ChromiumTest {
 
         appendToTicket(application, "Throws");
         discardEvent("tr[data-key=desk]", 3);
+        appendToTicket(application, "Throws");
+        discardEvent("#last-error", 4);
         browser.get(entityUrl);
         eventually(() -> {
             assertThat(text("tr[data-key=desk] .badge")).isEqualTo("Discarded");
