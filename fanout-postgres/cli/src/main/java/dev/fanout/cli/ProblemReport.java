@@ -75,7 +75,9 @@ final class ProblemReport {
             String cause = Text.shorten(problem.cause().lines().findFirst().orElse(""), 400);
             String headline = Exit.of(problem.severity()) + ": " + problem.summary();
             lines.addAll(lines.isEmpty() ? List.of(headline + ": " + cause) : List.of(headline, "  cause: " + cause));
-            lines.add("  next:  " + next(problem));
+            boolean namesEvent = problem.remedy().contains("--event-version")
+                    || problem.summary().endsWith(" hangs");
+            lines.add("  next:  " + (namesEvent ? inSchema(problem.remedy()) : next(problem)));
             if (!group.consequences().isEmpty()) {
                 lines.add("  consequences:");
             }
@@ -140,7 +142,10 @@ final class ProblemReport {
             return remedy;
         }
         String option = " --schema=" + Text.shellWord(session.schema());
-        return remedy.replaceAll("(`fanout [^`]+)`", "$1" + Matcher.quoteReplacement(option) + "`");
+        // The arguments of an event's discard may follow "--".
+        return remedy.replaceAll(
+                "`fanout (parked discard(?= [^`]*--event-version)|[^`]+(?=`))",
+                "$0" + Matcher.quoteReplacement(option));
     }
 
     /** Scripts match the field {@code kind}, which names a lag by its state and not by its cause. */

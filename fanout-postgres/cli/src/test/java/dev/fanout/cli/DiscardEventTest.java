@@ -82,6 +82,7 @@ class DiscardEventTest {
     void one_command_gives_up_an_event_that_is_being_retried() throws Exception {
         append(EntityRef.of("retried", "1"), "Throws");
         eventually(() -> FAILED.contains("retried"));
+        eventually(() -> run("status").out().contains("`fanout parked discard retried retried 1 --event-version 1`"));
 
         for (String line : List.of("parked show retried retried 1", "parked discard retried retried 1 --yes")) {
             assertThat(run(line).exits(4).err())
