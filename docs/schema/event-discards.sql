@@ -4,12 +4,12 @@
 -- A request to give up one event. The partition's owner accepts or deletes it. An accepted one stays, because a later owner may read
 -- the event again, and applies only to its epoch.
 create table fanout.event_discard (
-    attachment integer not null,
+    attachment integer not null, -- a rebuild changes the number
     epoch      text not null,
     entity_no  bigint not null,
     version    bigint not null,
     partition  integer not null,
     accepted   boolean not null default false,
     PRIMARY KEY (attachment, epoch, entity_no, version),
-    FOREIGN KEY (attachment) REFERENCES fanout.attachment(no) ON DELETE CASCADE
+    FOREIGN KEY (attachment) REFERENCES fanout.attachment(no) ON UPDATE CASCADE ON DELETE CASCADE
 );

@@ -3,7 +3,7 @@
 -- A request to give up one event. The partition's owner accepts or deletes it. An accepted one stays, because a later owner may read
 -- the event again, and applies only to its epoch.
 create table ${schema}.event_discard (
-    attachment integer not null references ${schema}.attachment (no) on delete cascade,
+    attachment integer not null references ${schema}.attachment (no) on update cascade on delete cascade, -- a rebuild changes the number
     epoch      text    not null,
     entity_no  bigint  not null,
     version    bigint  not null,

@@ -40,7 +40,9 @@ record MemoryEventDiscards(MemoryDatabase database, NodeConnection nodeConnectio
             database.entities
                     .row(entity)
                     .map(row -> new Discard(row.no(), entity, version, partition, false))
-                    .filter(discard -> !database.discards.containsKey(new Key(attachment, discard)))
+                    .filter(discard -> !database.discards
+                            .getOrDefault(new Key(attachment, discard), discard)
+                            .accepted())
                     .ifPresent(
                             discard -> database.undoLog.put(database.discards, new Key(attachment, discard), discard));
             database.wakes.requested();

@@ -8,6 +8,6 @@ with answers as (
     select :attachment::integer, :epoch::text, t.no, :version::bigint, :partition::integer
       from answers, ${schema}.entity t
      where t.tenant = :tenant and t.type = :type and t.id = :id
-    on conflict do nothing
+    on conflict (attachment, epoch, entity_no, version) do update set partition = excluded.partition
 )
 select pg_catalog.pg_notify(:channel, '') from answers

@@ -8,6 +8,7 @@ import dev.fanout.Children.DiscardResult;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
+import dev.fanout.Projection;
 import dev.fanout.Status;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
@@ -92,6 +93,31 @@ class DiscardEventTest {
             yard.awaitDrained();
             assertThat(applied).containsExactly(1L, 2L);
             assertThat(discarded(yard)).isZero();
+        }
+    }
+
+    @Test
+    void a_rebuild_delivers_the_event_again() {
+        Projection resettable = new Projection() {
+            @Override
+            public Outcome apply(Event event) {
+                return handle(event);
+            }
+
+            @Override
+            public void reset() {
+                applied.clear();
+            }
+        };
+        try (Yard yard = Yard.with(database, 1, Engines.BRISK, child -> child.projection(resettable))) {
+            failFirst(yard);
+            assertThat(discard(yard, 1)).isEqualTo(DiscardResult.DISCARDED);
+            yard.awaitDrained();
+            first = Outcome.applied();
+
+            yard.fanout.rebuilds().start(Engines.CHILD);
+
+            await().atMost(Engines.PATIENCE).until(() -> applied.equals(List.of(1L, 2L)));
         }
     }
 
