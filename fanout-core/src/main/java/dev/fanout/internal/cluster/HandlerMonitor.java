@@ -46,7 +46,7 @@ public final class HandlerMonitor {
 
         /** Applications with different names may share a handler's code, and two releases of one application may differ in it. */
         boolean isOtherService(Origin other) {
-            if (application.isEmpty() || other.application.isEmpty()) {
+            if ((application.isEmpty() || other.application.isEmpty()) && !code.equals(other.code)) {
                 return !includes(other) && !other.includes(this);
             }
             return !application.equals(other.application) && (!code.equals(other.code) || !filter.equals(other.filter));
@@ -54,7 +54,7 @@ public final class HandlerMonitor {
 
         /** A process that has all of another's classes can handle that one's events too. */
         private boolean includes(Origin other) {
-            return code.equals(other.code) || (!other.classes.isEmpty() && classes.containsAll(other.classes));
+            return !other.classes.isEmpty() && classes.containsAll(other.classes);
         }
     }
 
