@@ -223,12 +223,14 @@ public final class DefaultInspector implements Inspector, DeliveryTrace.Source {
 
     @Override
     public List<Delivery> deliveries(EntityRef entity) {
-        return traces(entity).stream().map(DeliveryTrace::delivery).toList();
+        return DeliveryTracer.trace(engine.requireOpen(), Objects.requireNonNull(entity, "entity"), false).stream()
+                .map(DeliveryTrace::delivery)
+                .toList();
     }
 
     @Override
     public List<DeliveryTrace> traces(EntityRef entity) {
-        return DeliveryTracer.trace(engine.requireOpen(), Objects.requireNonNull(entity, "entity"));
+        return DeliveryTracer.trace(engine.requireOpen(), Objects.requireNonNull(entity, "entity"), true);
     }
 
     @Override

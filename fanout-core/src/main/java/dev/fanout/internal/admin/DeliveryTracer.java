@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /**
  * Finds how far one entity's events have reached each child.
@@ -44,21 +45,24 @@ final class DeliveryTracer {
     private final Layout layout;
     private final EntityRef entity;
     private final History.Routed routed;
+    private final boolean detailed;
     private final Map<Integer, Boolean> unpublishedByStream = new HashMap<>();
     private final Map<String, Filter> filters = new HashMap<>();
     private final Map<String, DeliveryTrace> deliveries = new TreeMap<>();
 
-    private DeliveryTracer(Store<?> store, EntityRef entity, History.Routed routed) {
+    private DeliveryTracer(Store<?> store, EntityRef entity, History.Routed routed, boolean detailed) {
+        this.detailed = detailed;
         this.store = store;
         this.layout = store.leases().survey().layout();
         this.entity = entity;
         this.routed = routed;
     }
 
-    static List<DeliveryTrace> trace(Store<?> store, EntityRef entity) {
+    /** Unless it is {@code detailed}, only the {@link Delivery} of each result is valid, and no event is read. */
+    static List<DeliveryTrace> trace(Store<?> store, EntityRef entity, boolean detailed) {
         return store.history()
                 .routed(entity)
-                .map(routed -> new DeliveryTracer(store, entity, routed).traceAll())
+                .map(routed -> new DeliveryTracer(store, entity, routed, detailed).traceAll())
                 .orElse(List.of());
     }
 
@@ -96,23 +100,43 @@ final class DeliveryTracer {
         OptionalLong backlog = OptionalLong.empty();
         if (!gate.parked() && gate.version() < version) {
             waiting = heldUpstream || isUnpublished(stream);
-            backlog = firstInBacklog(stream, child);
+            backlog = waiting && !detailed ? backlog : firstInBacklog(stream, child);
             waiting |= backlog.isPresent();
             gate = store.cursors().gate(child, entity);
         }
         State state = state(child, gate, version, waiting);
-        List<Long> discarded = store.extension(EventDiscards.class).stream()
+        Delivery delivery = new Delivery(child.child(), gate.version(), state);
+        if (!detailed) {
+            deliveries.put(child.child(), new DeliveryTrace(delivery, 0, List.of()));
+            return state;
+        }
+        List<EventDiscards.Discard> givenUp = store.extension(EventDiscards.class).stream()
                 .flatMap(discards -> discards.discards(child).stream())
-                .filter(discard -> discard.accepted() && discard.entityNo() == routed.entityNo())
+                .filter(EventDiscards.Discard::accepted)
+                .toList();
+        List<Long> discarded = givenUp.stream()
+                .filter(discard -> discard.entityNo() == routed.entityNo())
                 .map(EventDiscards.Discard::version)
                 .toList();
         long next = Math.max(gate.version() + 1, backlog.orElse(0));
         if (next <= version) {
-            next = skip(next, event -> !takes.test(event.type()) || discarded.contains(event.version()));
+            // An upcaster may turn a stored type into one that the child takes, and this process may not have it.
+            boolean trustsTypes = state != State.EXCLUDED || dropped(stream, child) <= givenUp.size();
+            next = skip(
+                    next, event -> (trustsTypes && !takes.test(event.type())) || discarded.contains(event.version()));
         }
-        Delivery delivery = new Delivery(child.child(), gate.version(), state);
         deliveries.put(child.child(), new DeliveryTrace(delivery, next <= version ? next : 0, discarded));
         return state;
+    }
+
+    /** Returns how many events a child has discarded or lost in the entity's partitions. */
+    private long dropped(Layout.Stream stream, Attachment child) {
+        return IntStream.range(0, stream.setSizes().size())
+                .mapToObj(set -> store.cursors()
+                        .cursor(child, stream.partition(entity, stream.set(set)))
+                        .counts())
+                .mapToLong(counts -> counts.discarded() + counts.lost())
+                .sum();
     }
 
     /** Returns the first version, from the given one on, that is not known to need no delivery. */
