@@ -5,13 +5,11 @@ import dev.fanout.Append;
 import dev.fanout.AppendRefusedException;
 import dev.fanout.Appended;
 import dev.fanout.Event;
-import dev.fanout.FailureKind;
 import dev.fanout.FanoutInterceptor;
 import dev.fanout.FanoutInterceptor.Delivery;
 import dev.fanout.FanoutInterceptor.Scope;
 import dev.fanout.Outcome;
 import dev.fanout.internal.runtime.FailureText;
-import dev.fanout.internal.runtime.MdcScope;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.WarningThrottle;
 import java.util.ArrayList;
@@ -126,10 +124,6 @@ public final class FanoutInterceptorChain {
 
     /** Calls user code. Returns even an invalid result unchanged: the caller diagnoses it as it does without interceptors. */
     public <R> R deliver(Delivery delivery, Callable<R> code, Function<R, List<Outcome>> outcomes) throws Exception {
-        return MdcScope.call(() -> isEmpty() ? code.call() : intercept(delivery, code, outcomes));
-    }
-
-    private <R> R intercept(Delivery delivery, Callable<R> code, Function<R, List<Outcome>> outcomes) throws Exception {
         List<Scope> scopes = open(interceptor -> interceptor.beforeDelivery(delivery));
         try {
             R result = code.call();
@@ -156,8 +150,8 @@ public final class FanoutInterceptorChain {
     }
 
     /**
-     * Logs a failure while the MDC holds the id of a request or a trace, which the engine's own warning lacks. An outage
-     * fails many events in the same way, so its lines have no stack trace.
+     * Logs a failure while the MDC holds the id of a request or a trace, which the engine's own warning lacks. The line has only
+     * the summary, because the causes can quote a payload or a row.
      */
     private void logInContext(String child, List<Event> events, Throwable failure) {
         Map<String, String> context = MDC.getCopyOfContextMap();
@@ -169,15 +163,13 @@ public final class FanoutInterceptorChain {
         Event first = events.get(0);
         if (warnings.admitsOnce(
                 "child=" + child + " failed a call with a logging context", List.of(first.id(), events.size()))) {
-            FailureKind kind = FailureKind.of(failure);
             LOG.warn(
                     "child={} entity={} version={} events={} the call failed: {}",
                     child,
                     first.entity(),
                     first.version(),
                     events.size(),
-                    FailureText.summary(failure),
-                    kind == FailureKind.OUTAGE || kind == FailureKind.LIKELY_OUTAGE ? null : failure);
+                    FailureText.summary(failure));
         }
     }
 

@@ -11,6 +11,7 @@ import dev.fanout.internal.failure.CallBudget.Evidence;
 import dev.fanout.internal.failure.CallBudget.Turn;
 import dev.fanout.internal.failure.FailureVerdict;
 import dev.fanout.internal.failure.ItemFailures;
+import dev.fanout.internal.runtime.MdcScope;
 import dev.fanout.internal.runtime.PoolLimiter;
 import dev.fanout.spi.Claims.Claim;
 import dev.fanout.spi.Claims.Line;
@@ -301,12 +302,14 @@ final class ItemDispatcher {
 
     private Outcome handle(ClaimedItem item, PoolLimiter.Call call) {
         Outcome outcome;
+        MdcScope mdc = new MdcScope();
         try (call) {
             outcome = Objects.requireNonNull(handler.handle(item), "the handler returned null");
         } catch (Throwable failure) {
             // Even an Error is only an outcome: the consumer continues.
             outcome = Outcome.failed(failure);
         }
+        mdc.restore();
         // Only a shutdown interrupts a consumer.
         return CallThread.endCall(false) ? Outcome.retry(Duration.ZERO) : outcome;
     }

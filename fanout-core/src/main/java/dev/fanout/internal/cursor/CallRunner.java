@@ -11,6 +11,7 @@ import dev.fanout.internal.dispatch.Dispatcher;
 import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.internal.dispatch.Window;
 import dev.fanout.internal.runtime.CallWatchdog;
+import dev.fanout.internal.runtime.MdcScope;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.PoolLimiter;
 import dev.fanout.internal.runtime.WorkerHandle;
@@ -260,8 +261,11 @@ final class CallRunner<T> {
         if (spec.projection() == null && spec.transactional() == null) {
             return invoke(call, nanos, delivery.platform::nanoTime);
         }
+        MdcScope mdc = new MdcScope();
         try (PoolLimiter.Call watched = pool.begin()) {
             return invoke(call, nanos, watched::elapsedNanos);
+        } finally {
+            mdc.restore();
         }
     }
 

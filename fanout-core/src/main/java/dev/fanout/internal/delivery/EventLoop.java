@@ -33,6 +33,7 @@ final class EventLoop {
     private final List<Outcome> outcomes = new ArrayList<>();
     private @Nullable AutoCloseable opened;
     private @Nullable Event current;
+    private @Nullable MdcScope mdc;
     private BooleanSupplier mayAddEvent = () -> true;
     private boolean threw;
 
@@ -99,8 +100,14 @@ final class EventLoop {
             if (context != null && opened == null) {
                 opened = ContextCalls.open(context, event.entity().tenant());
             }
+            // Restored only before the next call, so that transaction listeners see the entries of the last one.
+            if (mdc == null) {
+                mdc = new MdcScope();
+            } else {
+                mdc.restore();
+            }
             List<Event> single = List.of(event);
-            outcome = DeliveryResult.of(single, MdcScope.call(() -> projection.apply(single)))
+            outcome = DeliveryResult.of(single, projection.apply(single))
                     .outcomes()
                     .get(0);
         } catch (Throwable failure) {

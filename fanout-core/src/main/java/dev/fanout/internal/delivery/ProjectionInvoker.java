@@ -5,7 +5,6 @@ import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.runtime.HangListener;
-import dev.fanout.internal.runtime.MdcScope;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.internal.Acknowledgements;
 import dev.fanout.spi.internal.CallThread;
@@ -146,8 +145,7 @@ public final class ProjectionInvoker {
     private List<Outcome> applyTracked(List<Event> events, boolean replayed, ProjectionCall projection, Scope scope)
             throws Exception {
         ReadTrackingList tracked = new ReadTrackingList(events);
-        List<Outcome> outcomes =
-                inScope(replayed, tracked::furthestRead, scope, () -> MdcScope.call(() -> projection.apply(tracked)));
+        List<Outcome> outcomes = inScope(replayed, tracked::furthestRead, scope, () -> projection.apply(tracked));
         if (outcomes != null) {
             eventsPassed.addAndGet(Math.min(0, Math.max(outcomes.size(), tracked.readUpTo()) - events.size()));
             if (CallThread.hasNoticed() && !tracked.reportsInterrupt(outcomes)) {

@@ -53,8 +53,8 @@ class FailingHandlerTest {
         @Override
         protected void append(ILoggingEvent line) {
             String request = line.getMDCPropertyMap().get("requestId");
-            if (request != null && line.getThrowableProxy() != null) {
-                requests.add(request + " " + line.getThrowableProxy().getMessage());
+            if (request != null) {
+                requests.add(request + " " + line.getFormattedMessage().replaceFirst(".*NullPointerException: ", ""));
             }
         }
     }

@@ -146,9 +146,9 @@ class TracingTest {
         AppenderBase<ILoggingEvent> log = new AppenderBase<>() {
             @Override
             protected void append(ILoggingEvent line) {
-                if (line.getThrowableProxy() != null) {
+                if (line.getFormattedMessage().contains("Exception: ")) {
                     seen.add(line.getMDCPropertyMap().get("traceId") + " "
-                            + line.getThrowableProxy().getMessage());
+                            + line.getFormattedMessage().replaceFirst(".*Exception: ", ""));
                 }
             }
         };
