@@ -95,13 +95,18 @@ public interface Children<T> {
     record ParkedReview(long entities, long events, String token) {}
 
     /**
-     * The result of {@link #discardEvent}. Only {@link #DISCARDED} changes anything.
+     * The result of {@link #discardEvent}. Only the first two change anything.
      *
      * @since 0.8.0
      */
     enum DiscardResult {
         /** The child has given the event up, now or earlier, and continues with the entity's later events. */
         DISCARDED,
+        /**
+         * The event's call hangs, and the request is stored. The event is given up when that call fails or its process is
+         * restarted, unless the call still succeeds.
+         */
+        PENDING,
         /** The child has applied this version of the entity, or a later one. */
         APPLIED,
         /** This version is neither being retried, nor the one whose failure has parked the entity. */

@@ -26,6 +26,7 @@ import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.CrashNotes;
+import dev.fanout.spi.internal.EventDiscards;
 import dev.fanout.spi.internal.FailureFacts;
 import dev.fanout.spi.internal.FailureFacts.FailedEvent;
 import dev.fanout.spi.internal.FailureFacts.Failure;
@@ -231,7 +232,15 @@ final class ChildProblemFinder {
         }
         Optional<String> failure = child.currentFailure();
         if (failure.isPresent()) {
-            return child.attachment().isCopy() ? Optional.empty() : Optional.of(failing(child, failure.get()));
+            return child.attachment().isCopy()
+                    ? Optional.empty()
+                    : Optional.of(failing(child, child.failing(), failure.get()));
+        }
+        List<Status.Child> hanging = child.partitions().stream()
+                .filter(partition -> hangs(child, partition))
+                .toList();
+        if (!hanging.isEmpty() && !child.attachment().isCopy()) {
+            return Optional.of(failing(child, hanging, "a call does not return"));
         }
         Optional<RateLimits.Limit> limit =
                 child.lag().state() == State.BURST ? throttlingLimit(child) : Optional.empty();
@@ -263,9 +272,35 @@ final class ChildProblemFinder {
         };
     }
 
+    /** Finds a hanging call beside which other entities are delivered, so that its failure is not current. */
+    private boolean hangs(Subject child, Status.Child partition) {
+        Attachment attachment = child.attachment();
+        return partition.lag().state() != State.OK
+                && partition
+                        .failure()
+                        .flatMap(this::age)
+                        .filter(age -> age.compareTo(partition.lag().age()) < 0)
+                        .isPresent()
+                && store.extension(FailureFacts.class).stream()
+                        .flatMap(facts -> facts.read(attachment).stream())
+                        .filter(failure -> failure.kind() == Kind.HANGING
+                                && failure.failed().partition() == partition.partition())
+                        .flatMap(failure -> Stream.ofNullable(failure.event()))
+                        .anyMatch(event ->
+                                store.cursors().gate(attachment, event.entity()).version() < event.version()
+                                        && store.extension(EventDiscards.class).stream()
+                                                .flatMap(discards -> discards.discards(attachment).stream())
+                                                .noneMatch(discard -> discard.accepted()
+                                                        && discard.entity().equals(event.entity())
+                                                        && discard.version() == event.version()));
+    }
+
+    private Optional<Duration> age(Status.Failure failure) {
+        return store.extension(ParkedSelections.class).map(clock -> Duration.between(failure.at(), clock.now()));
+    }
+
     /** Takes the cause from the row that has the facts, because another failure may have replaced that of the status. */
-    private Problem failing(Subject child, String statusCause) {
-        List<Status.Child> partitions = child.failing();
+    private Problem failing(Subject child, List<Status.Child> partitions, String statusCause) {
         Optional<Failure> facts = store.extension(FailureFacts.class).stream()
                 .flatMap(stored -> stored.read(child.attachment()).stream())
                 .filter(failure ->
@@ -290,8 +325,8 @@ final class ChildProblemFinder {
             if (event.suspect()
                     && partitions.size() == 1
                     && !Set.of("STREAM", "QUEUE").contains(child.attachment().kind())) {
-                remedy += " Only if this event can never succeed, give it up with `"
-                        + ProblemText.discardCommand(child.name(), event) + "`.";
+                remedy += " Only if this event can never succeed, " + (kind == Kind.HANGING ? "first " : "")
+                        + "give it up with `" + ProblemText.discardCommand(child.name(), event) + "`.";
             }
         }
         return (kind == Kind.HANDLER ? ProblemKind.HANDLER_FAILING : ProblemKind.STORE_DOWN)
@@ -332,8 +367,7 @@ final class ChildProblemFinder {
         return child.partitions().stream()
                 .flatMap(partition -> partition.failure().stream())
                 .max(Comparator.comparing(Status.Failure::at))
-                .flatMap(failure -> store.extension(ParkedSelections.class)
-                        .map(clock -> Duration.between(failure.at(), clock.now()))
+                .flatMap(failure -> age(failure)
                         .filter(age -> age.compareTo(recent) < 0 || child.sum(Status.Child::parked) > 0)
                         .map(age -> "a delivery failed " + duration(age.isNegative() ? Duration.ZERO : age) + " ago: "
                                 + statusLine(failure.cause())));

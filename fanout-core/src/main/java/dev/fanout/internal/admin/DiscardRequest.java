@@ -11,6 +11,7 @@ import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.EventDiscards;
 import dev.fanout.spi.internal.EventDiscards.Discard;
+import dev.fanout.spi.internal.FailureFacts;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -38,9 +39,11 @@ record DiscardRequest(Store<?> store, Attachment attachment, EntityRef entity, l
         }
         int partition = layout.stream(attachment.stream()).orElseThrow().partition(entity, layout.reading(attachment));
         String resource = Resource.PartitionResource.name(attachment.child(), partition);
-        return discards.request(attachment, partition, resource, entity, version)
-                ? await(discards, timeout)
-                : DiscardResult.EARLIER_RELEASE;
+        if (!discards.request(attachment, partition, resource, entity, version)) {
+            return DiscardResult.EARLIER_RELEASE;
+        }
+        // The request must outlive the owner, or the next one would hang in the same call.
+        return FailureFacts.hung(store, attachment, entity, version) ? DiscardResult.PENDING : await(discards, timeout);
     }
 
     private DiscardResult await(EventDiscards discards, Duration timeout) {

@@ -157,9 +157,9 @@ public final class CursorReporter implements HangListener {
                 elapsed,
                 event == null ? "" : " entity=" + event.entity() + " version=" + event.version());
         store(
-                "a call was interrupted after " + elapsed + " and does not return",
+                "a call was interrupted and does not return; it has run for " + elapsed,
                 Kind.HANGING,
-                event == null ? null : describe(event, Duration.ZERO, false));
+                event == null ? null : describe(event, Duration.ZERO, true));
         listener.hanging(child, partition, elapsed);
     }
 

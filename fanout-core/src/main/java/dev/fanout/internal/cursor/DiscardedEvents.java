@@ -13,7 +13,9 @@ import dev.fanout.spi.Parked;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.EventDiscards;
 import dev.fanout.spi.internal.EventDiscards.Discard;
+import dev.fanout.spi.internal.FailureFacts;
 import java.util.HashSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -35,6 +37,7 @@ final class DiscardedEvents {
     private final CursorState<?> cursorState;
     private final Window window;
     private final Parked parked;
+    private final @Nullable Store<?> whole;
     private final @Nullable EventDiscards store;
     private final Set<Key> accepted = new HashSet<>();
 
@@ -52,7 +55,7 @@ final class DiscardedEvents {
         this.cursorState = cursorState;
         this.window = window;
         this.parked = access.parked();
-        Store<?> whole = access.source() == RecordSourceKind.HISTORY ? null : access.store();
+        this.whole = access.source() == RecordSourceKind.HISTORY ? null : access.store();
         this.store = whole == null ? null : whole.extension(EventDiscards.class).orElse(null);
     }
 
@@ -99,6 +102,9 @@ final class DiscardedEvents {
                         .filter(entity -> entity.version() == discard.version())
                         .isPresent()
                 : failures.isRetrying(discard.entityNo(), discard.version());
+        // A call of an earlier owner may have hung.
+        fails = fails
+                || FailureFacts.hung(Objects.requireNonNull(whole), attachment, discard.entity(), discard.version());
         if (isApplied || !fails) {
             discards.remove(attachment, discard);
             return false;

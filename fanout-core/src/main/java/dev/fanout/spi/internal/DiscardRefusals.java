@@ -3,7 +3,7 @@ package dev.fanout.spi.internal;
 
 import dev.fanout.Children.DiscardResult;
 
-/** Explains to an operator why an event was not given up. */
+/** Explains to an operator why an event was not given up, or not yet. */
 public final class DiscardRefusals {
 
     private DiscardRefusals() {}
@@ -12,6 +12,9 @@ public final class DiscardRefusals {
     public static String explain(DiscardResult result, String child, long version) {
         return switch (result) {
             case DISCARDED -> throw new IllegalArgumentException("the event was discarded");
+            case PENDING ->
+                "The call of " + child + " hangs. Restart its process, and the next owner gives version " + version
+                        + " up instead of calling it.";
             case APPLIED -> child + " has applied version " + version + " or a later one. No action is needed.";
             case NOT_FAILING ->
                 "Version " + version + " is not being retried in " + child + ", and has not parked the entity."

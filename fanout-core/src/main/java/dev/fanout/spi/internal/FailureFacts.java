@@ -4,6 +4,7 @@ package dev.fanout.spi.internal;
 import dev.fanout.EntityRef;
 import dev.fanout.spi.Distances.Failed;
 import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Store;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -40,4 +41,12 @@ public interface FailureFacts {
 
     /** Returns the last failures that have facts, by partition. Only the status says whether one is still current. */
     List<Failure> read(Attachment attachment);
+
+    /** Returns whether the last failure of a partition is a call of this event that did not return. */
+    static boolean hung(Store<?> store, Attachment attachment, EntityRef entity, long version) {
+        return store.extension(FailureFacts.class).stream()
+                .flatMap(facts -> facts.read(attachment).stream())
+                .map(failure -> failure.kind() == Kind.HANGING ? failure.event() : null)
+                .anyMatch(event -> event != null && event.entity().equals(entity) && event.version() == version);
+    }
 }

@@ -336,7 +336,8 @@ final class ParkedCommands {
             confirmation.require(session, "discard " + event + ", which " + child + " then never receives");
             Children.DiscardResult result =
                     session.fanout().children().discardEvent(child, entity, number, OWNER_TIMEOUT);
-            if (result != Children.DiscardResult.DISCARDED) {
+            boolean pending = result == Children.DiscardResult.PENDING;
+            if (!pending && result != Children.DiscardResult.DISCARDED) {
                 throw new CommandFailure(
                         Exit.FAILED,
                         "nothing was changed: " + event + " was not discarded",
@@ -354,8 +355,14 @@ final class ParkedCommands {
                                     "entity",
                                     entity,
                                     "version",
-                                    number),
-                            "Discarded " + event + ". " + child + " continues with the entity's later events.");
+                                    number,
+                                    "pending",
+                                    pending),
+                            pending
+                                    ? "Requested the discard of " + event + ". "
+                                            + DiscardRefusals.explain(result, child, number)
+                                    : "Discarded " + event + ". " + child
+                                            + " continues with the entity's later events.");
             return Exit.OK;
         }
     }

@@ -90,7 +90,12 @@ final class Actions {
         return onChild(Action.fields(entity) + " version=" + version, confirmation, Result.EVENT_DISCARDED, () -> {
             Children.DiscardResult result = children.discardEvent(child, entity, version, OWNER_TIMEOUT);
             if (result != Children.DiscardResult.DISCARDED) {
-                throw new Refusal(409, "Nothing was changed", DiscardRefusals.explain(result, child, version));
+                throw new Refusal(
+                        409,
+                        result == Children.DiscardResult.PENDING
+                                ? "The discard waits for a restart"
+                                : "Nothing was changed",
+                        DiscardRefusals.explain(result, child, version));
             }
             return 1L;
         });

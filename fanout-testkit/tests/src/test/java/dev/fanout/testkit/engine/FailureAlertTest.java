@@ -108,7 +108,7 @@ class FailureAlertTest extends VirtualScene {
 
         assertThat(meanwhile).anySatisfy(problem -> {
             assertThat(problem.summary()).endsWith("default/asset/7 version 1 (changed) hangs");
-            assertThat(problem.remedy()).contains("thread dump").doesNotContain("discard");
+            assertThat(problem.remedy()).contains("thread dump", "first give it up with `fanout parked discard");
         });
     }
 
