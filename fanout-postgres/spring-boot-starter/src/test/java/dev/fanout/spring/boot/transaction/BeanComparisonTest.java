@@ -8,6 +8,7 @@ import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -87,13 +88,13 @@ class BeanComparisonTest {
 
         @Override
         public void afterPropertiesSet() {
-            type = StringBuilder.class;
+            type = BitSet.class;
             seen.add("factory " + greeting);
         }
 
         @Override
         public Object getObject() {
-            return new StringBuilder();
+            return new BitSet();
         }
 
         @Override
