@@ -70,8 +70,8 @@ class FlushComparisonTest {
             (app, ledger) -> app.entities.persist(new Account("total", 0)),
             (app, ledger) -> app.events.publishEvent(new Workload.BeforeCommit(FlushComparisonTest::reject)),
             (app, ledger) -> app.events.publishEvent(new Workload.BeforeCommit(() -> ledger.amount++)),
-            (app, ledger) -> catchThrowable(() -> app.within(Propagation.REQUIRED, FlushComparisonTest::reject)),
-            (app, ledger) -> catchThrowable(() -> app.jdbc.execute("select 1 / 0")),
+            (app, ledger) -> assertThatThrownBy(() -> app.within(Propagation.REQUIRED, FlushComparisonTest::reject)),
+            (app, ledger) -> assertThatThrownBy(() -> app.jdbc.execute("select 1 / 0")),
             (app, ledger) -> app.entities.setFlushMode(FlushModeType.COMMIT),
             (app, ledger) -> reject());
 
