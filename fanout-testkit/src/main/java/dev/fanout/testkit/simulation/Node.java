@@ -123,7 +123,7 @@ final class Node {
                 .wakeMode(options.wakeMode())
                 .retryBackoff(Duration.ofMillis(100))
                 .retryBackoffCap(Duration.ofSeconds(2))
-                .handlerTimeout(Duration.ofSeconds(5))
+                .handlerTimeout(SimulatedChild.TIMEOUT)
                 .attempts(3)
                 .undecidedFor(Duration.ofSeconds(10));
         for (FeatureWorkload workload : context.workloads()) {

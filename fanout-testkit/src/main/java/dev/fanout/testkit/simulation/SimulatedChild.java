@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * A child's projection on a node. Reports each call to the model and returns outcomes according to the enabled faults.
  */
 class SimulatedChild implements Projection, TransactionalProjection<MemoryTransaction>, Inspectable<SimulatedChild> {
+    static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     private final SimulationContext context;
     private final VirtualProcess process;
@@ -99,9 +100,11 @@ class SimulatedChild implements Projection, TransactionalProjection<MemoryTransa
             return applyEach(slab, ownership);
         }
         context.model().leaseModel.callStarted(ownership.lease());
+        long begun = process.nanoTime();
         try {
             return applyEach(slab, ownership);
         } finally {
+            failIfTimedOut(begun, slab, ownership);
             context.model().leaseModel.callEnded(ownership.lease(), context.now());
         }
     }
@@ -126,7 +129,18 @@ class SimulatedChild implements Projection, TransactionalProjection<MemoryTransa
 
     @Override
     public Outcome apply(Event event, @Nullable MemoryTransaction tx) {
-        return apply(new ProjectionCall(event, tx, ownershipOf(event)));
+        Ownership ownership = ownershipOf(event);
+        long begun = process.nanoTime();
+        Outcome outcome = apply(new ProjectionCall(event, tx, ownership));
+        failIfTimedOut(begun, List.of(event), ownership);
+        return outcome;
+    }
+
+    /** On the simulator's only thread, the engine cannot tell whether a call gave up at its interrupt, and so repeats it. */
+    private void failIfTimedOut(long begun, List<Event> events, @Nullable Ownership ownership) {
+        if (process.nanoTime() - begun >= TIMEOUT.toNanos()) {
+            events.forEach(event -> new ProjectionCall(event, null, ownership).fail());
+        }
     }
 
     /** A filter function that accepts every event and fails with the given probability. */
@@ -148,7 +162,9 @@ class SimulatedChild implements Projection, TransactionalProjection<MemoryTransa
         Ownership ownership = ownershipOf(slab.get(0));
         TransactionalProjection<MemoryTransaction> attributed =
                 (event, within) -> apply(new ProjectionCall(event, within, ownership));
+        long begun = process.nanoTime();
         List<Outcome> outcomes = attributed.apply(slab, tx);
+        failIfTimedOut(begun, slab, ownership);
         if (child.equals(Child.TOTALS) && outcomes.stream().allMatch(Outcome::acknowledged)) {
             RollupModel.apply(tx, slab);
         }
