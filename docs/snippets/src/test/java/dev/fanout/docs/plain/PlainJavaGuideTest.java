@@ -37,4 +37,15 @@ class PlainJavaGuideTest {
         assertThat(Files.readString(Path.of("..", "guide", "plain-java.md"))).contains("```\n" + output + "\n```");
         assertThat(database.number("select renames from rename_count")).isEqualTo(2);
     }
+
+    /** Maven 3.8's own Surefire finds no JUnit 5 test, and reports success. */
+    @Test
+    void the_pom_pins_the_surefire_that_runs_this_test() throws Exception {
+        String version = Files.readString(Path.of("..", "..", "pom.xml"))
+                .replaceFirst("(?s).*<plugin.surefire.version>(.*?)<.*", "$1");
+
+        assertThat(Files.readString(Path.of("..", "guide", "plain-java.md")))
+                .containsIgnoringWhitespaces(
+                        "<artifactId>maven-surefire-plugin</artifactId><version>" + version + "</version>");
+    }
 }
