@@ -87,6 +87,10 @@ public enum ProblemKind {
     ERASURE_UNHANDLED(Rule.RUNTIME_WARNING, """
             An annotated bean may still hold [erased](erasure.md) data, because it has no method for the tombstone.
             Remedy: Add that `@OnEvent` method. Then rebuild, or delete the data yourself."""),
+    UNUSED_STREAM(Rule.ADVICE, """
+            Properties such as `fanout.streams.orders.history` have no effect, because that stream has no entity type,
+            child or record. The starter names a default stream after its entity type, such as `order`.
+            Remedy: Use the name that the problem suggests, or set the stream's `entities`."""),
     HIBERNATE_CACHE(Rule.ADVICE, """
             A [loader](document-loaders.md#spring-boot) reads Hibernate's second-level cache, so its documents can be
             stale.

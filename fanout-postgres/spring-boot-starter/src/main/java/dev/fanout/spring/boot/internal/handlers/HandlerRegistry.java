@@ -24,6 +24,7 @@ import dev.fanout.spring.boot.internal.FanoutProperties;
 import dev.fanout.spring.boot.internal.SinkProperties;
 import dev.fanout.spring.boot.internal.sinks.ConfiguredSink;
 import dev.fanout.spring.boot.internal.transaction.DeliveryTransactionCustomizer;
+import dev.fanout.spring.boot.internal.transaction.HibernateWarnings;
 import dev.fanout.spring.boot.internal.transaction.TransactionalHandlers;
 import java.lang.reflect.Method;
 import java.sql.Connection;
@@ -219,9 +220,13 @@ public final class HandlerRegistry
     private boolean receivesEvents() {
         return !projections.isEmpty()
                 || !consumers.isEmpty()
-                || HandlerBean.all(factory, properties).stream()
-                        .anyMatch(bean -> !HandlerMethods.annotated(bean, FanoutSubscriber.class)
-                                .isEmpty());
+                || subscribedStreams().findAny().isPresent();
+    }
+
+    private Stream<String> subscribedStreams() {
+        return HandlerBean.all(factory, properties).stream()
+                .flatMap(bean -> HandlerMethods.annotated(bean, FanoutSubscriber.class).stream()
+                        .map(method -> bean.text("stream", SubscriberMethod.annotationOf(method).stream())));
     }
 
     /** The engine checks the filters of children, but not those of a queue's instances. */
@@ -285,6 +290,15 @@ public final class HandlerRegistry
             Filter filter = one.instance() == null ? null : one.instance().filter();
             UnreachableHandlers.check(one.bean(), one.methods(), one.queue().name(), one.queue().stream(), filter);
         }
+        factory.getBeanProvider(Fanout.class).ifUnique(this::checkStreams);
+    }
+
+    private void checkStreams(Fanout<?> fanout) {
+        factory.getBean(FanoutProperties.class).streams().forEach((name, stream) -> {
+            if (stream.entities().isEmpty() && subscribedStreams().noneMatch(name::equals)) {
+                UnusedStreams.check(name, fanout.inspect(), factory.getBean(HibernateWarnings.class));
+            }
+        });
     }
 
     private void checkHandlers() {

@@ -80,7 +80,7 @@ final class SubscriberMethod implements Subscriber {
         UnreachableHandlers.check(bean, handler, filter::passesType, "", stream);
     }
 
-    private static FanoutSubscriber annotationOf(Method method) {
+    static FanoutSubscriber annotationOf(Method method) {
         return Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(method, FanoutSubscriber.class));
     }
 

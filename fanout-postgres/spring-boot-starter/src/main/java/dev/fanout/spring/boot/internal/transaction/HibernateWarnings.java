@@ -12,13 +12,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
 
 /**
- * Shows handlers and loaders that may read the wrong data through Hibernate in the status, while this process runs. Such code
- * may also be correct, so it is not refused. Starts a thread only if there is a warning. Thread-safe.
+ * Shows the starter's advice in the status while this process runs. It is for declarations that are probably wrong but
+ * may be correct, and so are not refused. Starts a thread only if there is a warning. Thread-safe.
  */
 public final class HibernateWarnings implements DisposableBean {
 
@@ -55,19 +56,25 @@ public final class HibernateWarnings implements DisposableBean {
      * @param cause what can go wrong
      * @param remedy what ends the warning
      */
-    @SuppressWarnings("FutureReturnValueIgnored") // report handles its failures
-    public synchronized void add(String kind, String subject, String cause, String remedy) {
+    public void add(String kind, String subject, String cause, String remedy) {
         String shortened = subject.substring(0, Math.min(subject.length(), MAX_SUBJECT));
-        Problem problem = new Problem(kind, shortened, Severity.WARNING, cause, remedy);
+        add(new Problem(kind, shortened, Severity.WARNING, cause, remedy), () -> true);
+    }
+
+    /** Keeps a warning in the status while its cause lasts. */
+    @SuppressWarnings("FutureReturnValueIgnored") // report handles its failures
+    public synchronized void add(Problem problem, BooleanSupplier lasts) {
         if (problems.add(problem)) {
             engine.thenAccept(fanout -> reporter.scheduleWithFixedDelay(
-                    () -> report(fanout, problem), 0, INTERVAL.toSeconds(), TimeUnit.SECONDS));
+                    () -> report(fanout, problem, lasts), 0, INTERVAL.toSeconds(), TimeUnit.SECONDS));
         }
     }
 
-    private static void report(Fanout<?> fanout, Problem problem) {
+    private static void report(Fanout<?> fanout, Problem problem, BooleanSupplier lasts) {
         try {
-            fanout.report(problem, VALIDITY);
+            if (lasts.getAsBoolean()) {
+                fanout.report(problem, VALIDITY);
+            }
         } catch (RuntimeException failure) {
             LOG.debug("the warning was not stored cause={}", FanoutException.oneLine(failure.getMessage()));
         }

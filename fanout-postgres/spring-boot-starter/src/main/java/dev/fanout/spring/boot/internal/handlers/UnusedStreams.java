@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import dev.fanout.Children;
+import dev.fanout.FanoutException;
+import dev.fanout.Inspector;
+import dev.fanout.Status.Problem;
+import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.spring.boot.internal.transaction.HibernateWarnings;
+import java.util.Comparator;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports properties such as {@code fanout.streams.orders.history} whose stream has no entity type, child or record, because
+ * they were probably meant for another stream. It refuses nothing, since an append can name its stream.
+ */
+final class UnusedStreams {
+
+    private static final Logger LOG = LoggerFactory.getLogger(UnusedStreams.class);
+
+    private UnusedStreams() {}
+
+    static void check(String stream, Inspector inspector, HibernateWarnings warnings) {
+        try {
+            find(stream, inspector).ifPresent(problem -> {
+                LOG.warn("{}. {}", problem.cause(), problem.remedy());
+                warnings.add(problem, () -> find(stream, inspector).isPresent());
+            });
+        } catch (FanoutException unavailable) {
+            LOG.debug("stream '{}' cannot be checked", stream, unavailable);
+        }
+    }
+
+    /** Asks the database, because other services can add entity types and children. */
+    private static Optional<Problem> find(String name, Inspector inspector) {
+        Inspector.Topology topology = inspector.topology();
+        if (topology.streams().stream().noneMatch(stream -> stream.name().equals(name) && !isUsed(stream, topology))
+                || !inspector.tail(name, "", 1).records().isEmpty()) {
+            return Optional.empty();
+        }
+        String remedy = topology.streams().stream()
+                .filter(stream -> isUsed(stream, topology))
+                .map(Inspector.Stream::name)
+                .max(Comparator.comparingDouble(other -> similarity(name, other)))
+                .map(other ->
+                        "If you meant stream '" + other + "', write " + prefix(other) + " instead. Otherwise set ")
+                .orElse("Set ");
+        return Optional.of(ProblemKind.UNUSED_STREAM.problem(
+                name,
+                "the properties under " + prefix(name) + " have no effect, because no entity type is routed to stream '"
+                        + name + "', and no handler reads it",
+                remedy + prefix(name) + ".entities, or remove the properties."));
+    }
+
+    private static boolean isUsed(Inspector.Stream stream, Inspector.Topology topology) {
+        return !stream.entityTypes().isEmpty()
+                || topology.children().stream()
+                        .filter(child -> child.stored().state() != Children.State.DETACHED)
+                        .anyMatch(child -> child.stored().stream().equals(stream.name())
+                                || child.target().equals(Optional.of(stream.name())));
+    }
+
+    private static String prefix(String stream) {
+        return "fanout.streams" + (stream.matches("[\\w-]+") ? "." + stream : "[" + stream + "]");
+    }
+
+    /** Returns the share of letter pairs that two names have in common. */
+    private static double similarity(String name, String other) {
+        String one = name.toLowerCase(Locale.ROOT);
+        long shared = IntStream.range(1, one.length())
+                .filter(end -> other.toLowerCase(Locale.ROOT).contains(one.substring(end - 1, end + 1)))
+                .count();
+        return (double) shared / (name.length() + other.length());
+    }
+}
