@@ -16,11 +16,16 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ReflectionUtils;
 
@@ -29,6 +34,13 @@ final class HandlerMethod {
 
     /** The parameter types that are not decoded from the payload. */
     static final Set<Type> SUPPLIED = Set.of(Event.class, Payload.class, Connection.class, Queue.Item.class);
+
+    private static final Logger LOG = LoggerFactory.getLogger(HandlerMethod.class);
+
+    private static final List<String> RETRY_ADVICE = List.of(
+            "org.springframework.retry.annotation.Retryable",
+            "org.springframework.resilience.annotation.Retryable",
+            "io.github.resilience4j.retry.annotation.Retry");
 
     /** How a bean receives events. It determines the extra parameter that a handler may take. */
     enum Role {
@@ -149,6 +161,23 @@ final class HandlerMethod {
                     "a payload can be null, so it does not fit " + type + "; use the wrapper class,"
                             + " or in a @FanoutHandler a class that has @FanoutEvent");
         }
+    }
+
+    /** Warns if a method that runs in the delivery's transaction, or its class, has a retry annotation. */
+    static void warnOfRetryAdvice(HandlerBean bean, Class<?> owner, Method declared) {
+        Method method = AopUtils.getMostSpecificMethod(declared, owner);
+        Stream.of(method, owner)
+                .map(element -> MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY))
+                .flatMap(annotations -> RETRY_ADVICE.stream().filter(annotations::isPresent))
+                .findFirst()
+                .ifPresent(advice -> LOG.warn(
+                        "{}, method {}: @{} retries inside the delivery's transaction, so a failed attempt can roll back"
+                                + " the later attempts and the recovery. Remove it and let fanout retry, or call the method"
+                                + " from a handler without a transaction in another bean: see \"Move a listener that"
+                                + " retries\" in docs/recipes/from-modulith.md",
+                        bean,
+                        HandlerBean.signature(method),
+                        advice));
     }
 
     private static boolean isEventList(ResolvableType type) {

@@ -240,6 +240,12 @@ final class NamedHandler
             known = new HashMap<>();
             for (NamedMethod method : methods) {
                 Object instance = method.bean().instance();
+                if (method.transactional()) {
+                    HandlerMethod.warnOfRetryAdvice(
+                            method.bean(),
+                            HandlerBean.targetClass(instance),
+                            method.handler().method());
+                }
                 if (method.requiresNew()) {
                     method.prepareToJoin();
                 }

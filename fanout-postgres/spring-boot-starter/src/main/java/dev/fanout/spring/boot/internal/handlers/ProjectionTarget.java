@@ -7,9 +7,11 @@ import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.spi.internal.BatchMethod;
 import dev.fanout.spring.boot.internal.handlers.HandlerMethod.Role;
+import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
@@ -34,6 +36,13 @@ final class ProjectionTarget {
         this.erasures = erasures;
         this.batches = overridesBatch(type, role);
         this.resets = implemented == null ? methods.canReset() : overridesReset(type, implemented);
+        if (role == Role.TRANSACTIONAL) {
+            Stream<Method> handlers = implemented == null
+                    ? methods.handlers().stream().map(HandlerMethod::method)
+                    : Stream.of(implemented.getMethods())
+                            .filter(method -> method.getName().equals("apply") && (batches || !method.isDefault()));
+            handlers.forEach(method -> HandlerMethod.warnOfRetryAdvice(bean, type, method));
+        }
     }
 
     /** Returns the interface through which a class receives events, or null if it needs annotated methods. */

@@ -17,6 +17,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /**
  * Makes the proxy of a {@code REQUIRES_NEW} handler join the delivery's transaction, which is already new for each event.
  * A second transaction would commit without the handler's position. Every other call keeps its declared attributes.
+ * Within a delivery, it also lets {@link RollbackCause} see the exceptions of transactional methods.
  */
 public final class JoiningAttributeSource implements TransactionAttributeSource {
 
@@ -62,7 +63,7 @@ public final class JoiningAttributeSource implements TransactionAttributeSource 
 
     @Override
     public @Nullable TransactionAttribute getTransactionAttribute(Method method, @Nullable Class<?> type) {
-        TransactionAttribute attribute = declared.getTransactionAttribute(method, type);
+        TransactionAttribute attribute = RollbackCause.observe(declared.getTransactionAttribute(method, type));
         Method handler = HANDLER.get();
         if (attribute == null
                 || handler == null

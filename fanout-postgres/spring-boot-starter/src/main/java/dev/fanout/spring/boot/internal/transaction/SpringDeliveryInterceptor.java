@@ -14,7 +14,6 @@ import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionStatus;
-import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -26,6 +25,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * flush and caches therefore behave as in any {@code @Transactional} method. The manager's commit writes the checkpoint.
  */
 public final class SpringDeliveryInterceptor implements DeliveryInterceptor {
+
+    static final String TRANSACTION_NAME = "fanout.delivery";
 
     private static final ThreadLocal<Runnable> FLUSH = new ThreadLocal<>();
 
@@ -47,6 +48,7 @@ public final class SpringDeliveryInterceptor implements DeliveryInterceptor {
     @Override
     public void check(List<String> projections) {
         binder = new TransactionManagers(beans, dataSource, projections).binder();
+        JoiningAttributeSource.install(beans);
     }
 
     @Override
@@ -63,7 +65,7 @@ public final class SpringDeliveryInterceptor implements DeliveryInterceptor {
         try (target;
                 ConnectionBinder.Binding binding = known.bind(connection)) {
             DefaultTransactionDefinition definition = new DefaultTransactionDefinition();
-            definition.setName("fanout.delivery");
+            definition.setName(TRANSACTION_NAME);
             TransactionStatus status = manager.getTransaction(definition);
             try {
                 requireAdopted(managed, connection, status);
@@ -85,6 +87,8 @@ public final class SpringDeliveryInterceptor implements DeliveryInterceptor {
                 FLUSH.remove();
             }
             manager.commit(status);
+        } finally {
+            RollbackCause.clear();
         }
     }
 
@@ -131,9 +135,7 @@ public final class SpringDeliveryInterceptor implements DeliveryInterceptor {
 
     private static void refuseRollbackOnly(TransactionStatus status) {
         if (status.isRollbackOnly()) {
-            throw new UnexpectedRollbackException("the delivery's transaction was marked rollback-only, usually because"
-                    + " a @Transactional method or a JPA call threw and the projection caught the exception: let the"
-                    + " exception propagate, or use noRollbackFor, NESTED or REQUIRES_NEW on the method that threw");
+            throw RollbackCause.failure();
         }
     }
 
