@@ -156,7 +156,8 @@ public interface Codec {
     /**
      * Checks that payloads can be decoded to a type, so that an application can fail at its start instead of at the first
      * delivery. The Jackson codecs reject a class, also a nested one, that they cannot create or of which they can set no
-     * field. The default implementation accepts every type.
+     * field. If Jackson 3 needs a primitive parameter that it never writes, its codec rejects a {@code @FanoutEvent}
+     * class, and warns about any other. The default implementation accepts every type.
      *
      * @param type the type that a handler decodes payloads to
      * @throws CodecException if the type cannot be decoded; the message names the class and the remedy

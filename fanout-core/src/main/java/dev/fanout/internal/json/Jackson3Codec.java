@@ -6,8 +6,11 @@ import dev.fanout.CodecException;
 import java.lang.reflect.Type;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
@@ -21,12 +24,15 @@ import tools.jackson.databind.json.JsonMapper;
 /** Reads and writes with Jackson 3. Safe for use by many threads. */
 public final class Jackson3Codec implements Codec, BoundedEncoder {
 
+    private static final Logger LOG = LoggerFactory.getLogger(Jackson3Codec.class);
+
     private final ObjectMapper mapper;
 
     /** Validates strictly, because a lenient application mapper accepts text that PostgreSQL rejects. */
     private final JsonFactory strict;
 
     private final Map<Type, Optional<String>> lostOnRead = new ConcurrentHashMap<>();
+    private final Set<String> reported = ConcurrentHashMap.newKeySet();
     private final RoundTripCheck roundTrips = new RoundTripCheck(this::write, this::decode);
 
     /** Creates a codec with its own mapper and the modules found on the class path. */
@@ -136,9 +142,18 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
 
     @Override
     public void checkDecodable(Type type) {
-        Optional<String> problem = new Jackson3DecodeCheck(mapper).problem(type);
+        Jackson3DecodeCheck check = new Jackson3DecodeCheck(mapper);
+        Optional<String> problem = check.problem(type);
         if (problem.isPresent()) {
             throw PayloadClasses.undecodable(type.getTypeName(), problem.get());
+        }
+        for (String mismatch : check.mismatches) {
+            if (PayloadClasses.isPublished(mapper.constructType(type).getRawClass())) {
+                throw PayloadClasses.undecodable(type.getTypeName(), mismatch);
+            }
+            if (reported.add(mismatch)) {
+                LOG.warn("A payload that is appended as {} cannot be decoded: {}", type.getTypeName(), mismatch);
+            }
         }
     }
 

@@ -3,11 +3,15 @@ package dev.fanout.internal.json;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.lang.reflect.Type;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.DatabindException;
 import tools.jackson.databind.DeserializationContext;
@@ -16,9 +20,14 @@ import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.deser.AbstractDeserializer;
 import tools.jackson.databind.deser.SettableBeanProperty;
 import tools.jackson.databind.deser.ValueInstantiator;
+import tools.jackson.databind.deser.bean.BeanDeserializer;
 import tools.jackson.databind.deser.bean.BeanDeserializerBase;
 import tools.jackson.databind.deser.impl.UnsupportedTypeDeserializer;
 import tools.jackson.databind.deser.std.ContainerDeserializerBase;
+import tools.jackson.databind.deser.std.StdValueInstantiator;
+import tools.jackson.databind.ser.AnyGetterWriter;
+import tools.jackson.databind.ser.BeanPropertyWriter;
+import tools.jackson.databind.ser.PropertyWriter;
 import tools.jackson.databind.ser.bean.BeanSerializerBase;
 
 /** Inspects the deserializers of Jackson 3 for a type and its properties. Creates no instance of the type. */
@@ -27,6 +36,9 @@ final class Jackson3DecodeCheck {
     private final ObjectMapper mapper;
     private final DeserializationContext context;
     private final Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
+
+    /** Explains each class that can read another program's JSON at best, but not its own. */
+    final List<String> mismatches = new ArrayList<>();
 
     Jackson3DecodeCheck(ObjectMapper mapper) {
         this.mapper = mapper;
@@ -98,6 +110,7 @@ final class Jackson3DecodeCheck {
         if (!canCreate(bean)) {
             return PayloadClasses.noCreator(bean.handledType());
         }
+        unwrittenParameter(bean).ifPresent(mismatches::add);
         String problem = restored ? null : lostFields(bean);
         for (Iterator<SettableBeanProperty> all = bean.properties(); problem == null && all.hasNext(); ) {
             SettableBeanProperty property = all.next();
@@ -108,6 +121,57 @@ final class Jackson3DecodeCheck {
             }
         }
         return problem;
+    }
+
+    /** Finds a creator parameter that Jackson needs and never writes, such as Lombok's {@code boolean isPaid}. */
+    private Optional<String> unwrittenParameter(BeanDeserializerBase bean) {
+        ValueInstantiator creators = bean.getValueInstantiator();
+        Set<String> written = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+        try {
+            if (!(bean instanceof BeanDeserializer)
+                    || creators.canCreateUsingDelegate()
+                    || !(mapper._serializationContext().findValueSerializer(bean.handledType())
+                            instanceof BeanSerializerBase serializer)) {
+                return Optional.empty();
+            }
+            for (Iterator<PropertyWriter> all = serializer.properties(); all.hasNext(); ) {
+                if (!(all.next() instanceof BeanPropertyWriter one)
+                        || one instanceof AnyGetterWriter
+                        || one.isUnwrapping()) {
+                    return Optional.empty(); // it may write any name
+                }
+                written.add(one.getName());
+            }
+        } catch (DatabindException unwritable) {
+            return Optional.empty();
+        }
+        return Stream.ofNullable(creators.getFromObjectArguments(context.getConfig()))
+                .flatMap(Stream::of)
+                .filter(one -> one.getType().isPrimitive() && one.getInjectableValueId() == null)
+                .filter(one -> !written.contains(one.getName())
+                        && one.findAliases(context.getConfig()).stream()
+                                .noneMatch(alias -> written.contains(alias.getSimpleName())))
+                // Another instantiator, such as Kotlin's, may have a default value.
+                .filter(one ->
+                        one.isRequired() || (creators.getClass() == StdValueInstantiator.class && failsIfAbsent(one)))
+                .findFirst()
+                .map(one -> "Jackson needs '" + one.getName() + "' to create a "
+                        + bean.handledType().getName() + ", but writes only " + written
+                        + ". Give the field and its constructor parameter a @JsonProperty with the written name, or"
+                        + " use a wrapper type for a value that is left out");
+    }
+
+    /** Jackson 3.1 takes an absent primitive for null, which it refuses by default. Jackson 3.3 does not. */
+    private boolean failsIfAbsent(SettableBeanProperty parameter) {
+        try {
+            // An ignored parameter has no deserializer yet.
+            var provider =
+                    parameter.hasValueDeserializer() ? parameter.getNullValueProvider() : root(parameter.getType());
+            provider.getAbsentValue(context);
+            return false;
+        } catch (DatabindException refused) {
+            return true;
+        }
     }
 
     /** A constructor that takes one string or number does not fit a class that is written as an object. */

@@ -47,7 +47,8 @@ final class PayloadClasses {
 
     static String leftOut(Class<?> type, List<String> fields) {
         return "Jackson would leave out the fields " + fields + " of " + type.getName() + ". Make the class a record,"
-                + " add public getters or @JsonProperty, or mark the fields with @JsonIgnore";
+                + " add public getters or @JsonProperty, or mark the fields with @JsonIgnore"
+                + (hasAnnotation(type, "Metadata") ? ". In Kotlin, remove private or write @field:JsonProperty" : "");
     }
 
     /** Lists the fields that the application has neither annotated nor ignored. */
@@ -103,6 +104,16 @@ final class PayloadClasses {
     static boolean hasContent(String json) {
         String text = json.strip();
         return text.startsWith("{") && !text.substring(1).stripLeading().equals("}");
+    }
+
+    /** Returns whether the starter appends the class. Any other class may be meant only for reading. */
+    static boolean isPublished(Class<?> type) {
+        return hasAnnotation(type, "FanoutEvent");
+    }
+
+    private static boolean hasAnnotation(Class<?> type, String simpleName) {
+        return Arrays.stream(type.getAnnotations())
+                .anyMatch(one -> one.annotationType().getSimpleName().equals(simpleName));
     }
 
     /** Jackson creates such a class through the enclosing object. */

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import dev.fanout.Codec;
+import dev.fanout.spring.boot.FanoutEvent;
+import dev.fanout.spring.boot.FanoutHandler;
+import dev.fanout.spring.boot.autoconfigure.FanoutAutoConfiguration;
+import dev.fanout.spring.boot.autoconfigure.FanoutCodecAutoConfiguration;
+import dev.fanout.spring.boot.autoconfigure.FanoutHandlersAutoConfiguration;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.util.ClassUtils;
+
+/** Uses Boot's mapper on classes as Lombok and Kotlin generate them. */
+@FanoutTest
+@ExtendWith(OutputCaptureExtension.class)
+class GeneratedEventClassesTest {
+
+    private static final String BOOT3_JACKSON =
+            "org.springframework.boot.autoconfigure.jackson.JacksonAutoConfiguration";
+    private static final String BOOT4_JACKSON =
+            "org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration";
+    private static final boolean BOOT3 = ClassUtils.isPresent(BOOT3_JACKSON, null);
+    private static final String PAID = "{\"id\":\"1\",\"paid\":true}";
+
+    private final ApplicationContextRunner runner = new ApplicationContextRunner()
+            .withConfiguration(AutoConfigurations.of(
+                    FanoutCodecAutoConfiguration.class,
+                    ClassUtils.resolveClassName(BOOT3 ? BOOT3_JACKSON : BOOT4_JACKSON, null)));
+
+    /** Lombok's {@code @Value}. */
+    @FanoutEvent(type = "order.placed")
+    static final class Placed {
+        private final String id;
+        private final boolean isPaid;
+
+        public Placed(String id, boolean isPaid) {
+            this.id = id;
+            this.isPaid = isPaid;
+        }
+
+        public String getId() {
+            return id;
+        }
+
+        public boolean isPaid() {
+            return isPaid;
+        }
+    }
+
+    /** Has the remedy, and an alias with the same effect. */
+    @FanoutEvent(type = "order.placed")
+    static final class Annotated {
+        @JsonProperty("paid")
+        private final boolean isPaid;
+
+        @JsonAlias("sent")
+        private final boolean isSent;
+
+        public Annotated(@JsonProperty("paid") boolean isPaid, @JsonAlias("sent") boolean isSent) {
+            this.isPaid = isPaid;
+            this.isSent = isSent;
+        }
+
+        public boolean isPaid() {
+            return isPaid;
+        }
+
+        public boolean isSent() {
+            return isSent;
+        }
+    }
+
+    /** Jackson 2 writes {@code email}. */
+    static final class Registered {
+        private final String id;
+        private final String eMail;
+
+        public Registered(String id, String eMail) {
+            this.id = id;
+            this.eMail = eMail;
+        }
+
+        public String getId() {
+            return id;
+        }
+
+        public String getEMail() {
+            return eMail;
+        }
+    }
+
+    /** Kotlin's {@code internal val count}. */
+    @SuppressWarnings("IdentifierName")
+    static final class Counted {
+        private final String id;
+        private final int count;
+
+        public Counted(String id, int count) {
+            this.id = id;
+            this.count = count;
+        }
+
+        public String getId() {
+            return id;
+        }
+
+        public int getCount$shop() {
+            return count;
+        }
+    }
+
+    /** Also has {@code private val secret}. */
+    @SuppressWarnings("IdentifierName")
+    static final class Hidden {
+        private final String id;
+        private final int count;
+        private final String secret;
+
+        public Hidden(String id, int count, String secret) {
+            this.id = id;
+            this.count = count;
+            this.secret = secret;
+        }
+
+        public String getId() {
+            return id;
+        }
+
+        public int getCount$shop() {
+            return count;
+        }
+
+        @Override
+        public String toString() {
+            return secret;
+        }
+    }
+
+    record View(Placed order) {}
+
+    static class Mail {
+        @FanoutHandler("mail")
+        void mail(Placed order) {}
+    }
+
+    @Test
+    void anEventWithIsPaidDecodesOrFailsTheStart(TestDatabase database) {
+        runner.withConfiguration(
+                        AutoConfigurations.of(FanoutAutoConfiguration.class, FanoutHandlersAutoConfiguration.class))
+                .withBean(DataSource.class, database::dataSource)
+                .withBean(Mail.class)
+                .run(context -> {
+                    if (BOOT3) {
+                        assertThat(context.getBean(Codec.class).decode(PAID, Placed.class))
+                                .returns(true, Placed::isPaid);
+                    } else {
+                        assertThat(context)
+                                .getFailure()
+                                .hasMessageContainingAll("mail", "'isPaid'", "[id, paid]", "@JsonProperty");
+                    }
+                });
+    }
+
+    @Test
+    void anEventThatDecodesIsAccepted() {
+        runner.run(context -> assertRoundTrip(context.getBean(Codec.class), new Annotated(true, true)));
+        runner.withPropertyValues("spring.jackson.deserialization.fail-on-null-for-primitives=false")
+                .run(context -> assertRoundTrip(context.getBean(Codec.class), new Placed("1", true)));
+    }
+
+    @Test
+    void aClassThatMayOnlyBeReadGetsOneWarning(CapturedOutput output) {
+        runner.run(context -> {
+            Codec codec = context.getBean(Codec.class);
+            codec.checkDecodable(View.class);
+            codec.checkDecodable(View.class);
+
+            assertThat(codec.decode("{\"order\":{\"isPaid\":true}}", View.class))
+                    .returns(true, view -> view.order().isPaid());
+            assertThat(output.getAll().lines().filter(line -> line.contains("$View cannot be decoded")))
+                    .hasSize(BOOT3 ? 0 : 1);
+        });
+    }
+
+    @Test
+    void aNameThatBoot3StoredIsRead() {
+        runner.run(context -> assertThat(
+                        context.getBean(Codec.class).decode("{\"id\":\"1\",\"email\":\"a\"}", Registered.class))
+                .returns("a", Registered::getEMail));
+    }
+
+    @Test
+    void anInternalValIsReadAndDoesNotHideALostPrivateVal() {
+        runner.run(context -> {
+            Codec codec = context.getBean(Codec.class);
+
+            assertRoundTrip(codec, new Counted("1", 2));
+            assertThatThrownBy(() -> codec.encode(new Hidden("1", 2, "s"))).hasMessageContaining("[secret]");
+        });
+    }
+
+    private static void assertRoundTrip(Codec codec, Object event) {
+        codec.checkDecodable(event.getClass());
+        Object decoded = codec.decode(codec.encode(event), event.getClass());
+        assertThat(decoded).usingRecursiveComparison().isEqualTo(event);
+    }
+}
