@@ -42,7 +42,8 @@ import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
  * tests. {@link FanoutTester#reset()} empties the indexes that tests have created.
  *
  * <p>The annotation overrides the {@code spring.datasource} connection properties, and those of Flyway and Liquibase where the
- * application sets them. A {@code DataSource} bean that does not use these properties is not replaced.
+ * application sets them. A {@code DataSource} bean that does not use these properties is not replaced. The annotation leaves {@code
+ * fanout.enabled} as it is: if a profile turns fanout off, set the property to {@code true} on the test.
  */
 @Documented
 @Inherited

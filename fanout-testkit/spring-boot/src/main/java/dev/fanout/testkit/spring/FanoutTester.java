@@ -16,11 +16,16 @@ import java.util.function.Supplier;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.function.Executable;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 import org.springframework.context.ApplicationContext;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Waits for deliveries in a test, and resets fanout between tests. It is a bean in every test context. */
 public final class FanoutTester {
+
+    static final String DISABLED = "fanout.enabled is false in this test, so no handler runs. To run them, add"
+            + " @TestPropertySource(properties = \"fanout.enabled=true\"), and remove any @AutoConfigureRecordingAppender";
 
     static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration POLL = Duration.ofMillis(20);
@@ -32,7 +37,18 @@ public final class FanoutTester {
     FanoutTester(ApplicationContext context) {
         this.context = context;
         this.queues = new ConsumedQueues(context);
-        this.fanout = () -> context.getBean(Fanout.class);
+        this.fanout = () -> {
+            if (isDisabled(context)) {
+                throw new NoSuchBeanDefinitionException(Fanout.class, DISABLED);
+            }
+            return context.getBean(Fanout.class);
+        };
+    }
+
+    /** An application that builds its own engines also sets {@code fanout.enabled=false}. */
+    static boolean isDisabled(ApplicationContext context) {
+        return BeanFactoryUtils.beanNamesForTypeIncludingAncestors(context, Fanout.class).length == 0
+                && !context.getEnvironment().getProperty("fanout.enabled", Boolean.class, true);
     }
 
     /**

@@ -8,6 +8,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationContext;
 import org.springframework.test.annotation.DirtiesContext.HierarchyMode;
 import org.springframework.test.context.TestContext;
+import org.springframework.test.context.TestContextAnnotationUtils;
 import org.springframework.test.context.support.AbstractTestExecutionListener;
 import org.springframework.test.context.support.DependencyInjectionTestExecutionListener;
 
@@ -45,6 +46,14 @@ final class IsolationListener extends AbstractTestExecutionListener {
     public void afterTestMethod(TestContext test) {
         if (!test.hasApplicationContext()) {
             return;
+        }
+        // A passing test may want only the database of @AutoConfigureFanout, so the start is not refused.
+        Throwable failure = test.getTestException();
+        if (failure != null
+                && TestContextAnnotationUtils.hasAnnotation(test.getTestClass(), AutoConfigureFanout.class)
+                && FanoutTester.isDisabled(test.getApplicationContext())) {
+            LOG.warn("{}: {}", test.getTestMethod().getName(), FanoutTester.DISABLED);
+            failure.addSuppressed(new IllegalStateException(FanoutTester.DISABLED));
         }
         List<String> remaining = unfinished(test.getApplicationContext());
         if (!remaining.isEmpty()) {

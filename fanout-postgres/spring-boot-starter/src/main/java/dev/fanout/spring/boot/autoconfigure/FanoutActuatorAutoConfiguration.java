@@ -2,6 +2,7 @@
 package dev.fanout.spring.boot.autoconfigure;
 
 import dev.fanout.Fanout;
+import dev.fanout.spring.boot.internal.ConditionalOnSwitch;
 import dev.fanout.spring.boot.internal.monitoring.Boot3HealthIndicator;
 import dev.fanout.spring.boot.internal.monitoring.Boot4HealthIndicator;
 import dev.fanout.spring.boot.internal.monitoring.FanoutEndpoint;
@@ -11,7 +12,6 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
@@ -27,7 +27,7 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
  * replaces the indicator.
  */
 @AutoConfiguration(after = FanoutAutoConfiguration.class)
-@ConditionalOnProperty(name = "fanout.enabled", matchIfMissing = true)
+@ConditionalOnSwitch(name = "fanout.enabled", matchIfMissing = true)
 @ConditionalOnSingleCandidate(Fanout.class)
 @EnableConfigurationProperties(HealthProperties.class)
 public final class FanoutActuatorAutoConfiguration {

@@ -3,6 +3,7 @@ package dev.fanout.spring.boot.autoconfigure;
 
 import dev.fanout.Fanout;
 import dev.fanout.spring.boot.EventAppender;
+import dev.fanout.spring.boot.internal.ConditionalOnSwitch;
 import dev.fanout.spring.boot.internal.DataSourceSelection;
 import dev.fanout.spring.boot.internal.append.PublishedEventListener;
 import dev.fanout.spring.boot.internal.append.TransactionTracker;
@@ -15,7 +16,6 @@ import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.DependsOn;
@@ -23,7 +23,7 @@ import org.springframework.context.annotation.Role;
 
 /** Provides the {@link EventAppender} and appends published events through it. */
 @AutoConfiguration(after = FanoutAutoConfiguration.class)
-@ConditionalOnProperty(name = "fanout.enabled", matchIfMissing = true)
+@ConditionalOnSwitch(name = "fanout.enabled", matchIfMissing = true)
 @ConditionalOnBean(Fanout.class)
 @Conditional(OnSelectedDataSourceCondition.class)
 public final class FanoutAppenderAutoConfiguration {

@@ -12,6 +12,8 @@ import dev.fanout.Upcaster;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.spring.boot.FanoutCustomizer;
 import dev.fanout.spring.boot.PostgresStoreCustomizer;
+import dev.fanout.spring.boot.internal.AmbiguousValues;
+import dev.fanout.spring.boot.internal.ConditionalOnSwitch;
 import dev.fanout.spring.boot.internal.DataSourceSelection;
 import dev.fanout.spring.boot.internal.DataSourceTargets;
 import dev.fanout.spring.boot.internal.FanoutLifecycle;
@@ -28,7 +30,6 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer;
@@ -51,7 +52,7 @@ import org.springframework.util.ClassUtils;
             "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
             "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration"
         })
-@ConditionalOnProperty(name = "fanout.enabled", matchIfMissing = true)
+@ConditionalOnSwitch(name = "fanout.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(FanoutProperties.class)
 @Import(DatabaseInitializationDependencyConfigurer.class)
 @ImportRuntimeHints(FanoutRuntimeHints.class)
@@ -120,6 +121,7 @@ public final class FanoutAutoConfiguration {
     @ConditionalOnSingleCandidate(Fanout.class)
     FanoutLifecycle fanoutLifecycle(
             Fanout<?> fanout, FanoutProperties properties, ConfigurableApplicationContext context) {
+        AmbiguousValues.check(properties, context.getEnvironment());
         return new FanoutLifecycle(fanout, properties, context);
     }
 

@@ -3,9 +3,9 @@ package dev.fanout.spring.boot.autoconfigure;
 
 import dev.fanout.Codec;
 import dev.fanout.spring.boot.internal.ApplicationCodec;
+import dev.fanout.spring.boot.internal.ConditionalOnSwitch;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 
@@ -15,7 +15,7 @@ import org.springframework.context.annotation.Bean;
  * spring.http.converters.preferred-json-mapper} is {@code jackson2}.
  */
 @AutoConfiguration(before = FanoutAutoConfiguration.class)
-@ConditionalOnProperty(name = "fanout.enabled", havingValue = "true", matchIfMissing = true)
+@ConditionalOnSwitch(name = "fanout.enabled", matchIfMissing = true)
 public final class FanoutCodecAutoConfiguration {
 
     FanoutCodecAutoConfiguration() {}

@@ -4,6 +4,7 @@ package dev.fanout.spring.boot.autoconfigure;
 import dev.fanout.Fanout;
 import dev.fanout.StartRefusedException;
 import dev.fanout.console.Console;
+import dev.fanout.spring.boot.internal.ConditionalOnSwitch;
 import dev.fanout.spring.boot.internal.console.ConsoleProperties;
 import dev.fanout.spring.boot.internal.console.ConsoleRuntimeHints;
 import dev.fanout.spring.boot.internal.console.ConsoleServlet;
@@ -16,7 +17,6 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnNotWebApplication;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.web.servlet.ServletRegistrationBean;
@@ -24,6 +24,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -31,7 +32,7 @@ import org.springframework.util.function.SingletonSupplier;
  * decide which users reach it.
  */
 @AutoConfiguration(after = FanoutAutoConfiguration.class)
-@ConditionalOnProperty(name = "fanout.enabled", matchIfMissing = true)
+@ConditionalOnSwitch(name = "fanout.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(ConsoleProperties.class)
 public final class FanoutConsoleAutoConfiguration {
 
@@ -45,29 +46,37 @@ public final class FanoutConsoleAutoConfiguration {
     @Lazy(false)
     @ConditionalOnMissingClass(CONSOLE)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
-    @ConditionalOnProperty(name = ENABLED, havingValue = "true")
-    InitializingBean fanoutConsoleDependencyCheck() {
-        return () -> {
-            throw new StartRefusedException(ENABLED + " is true, but the console is not on the class path: "
-                    + "add the dependency dev.fanout:fanout-console");
-        };
+    @ConditionalOnSwitch(name = ENABLED)
+    InitializingBean fanoutConsoleDependencyCheck(Environment environment) {
+        return () -> cannotMount(
+                environment,
+                ENABLED + " is true, but the console is not on the class path: "
+                        + "add the dependency dev.fanout:fanout-console");
     }
 
     @Bean
     @Lazy(false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
-    @ConditionalOnProperty(name = ENABLED, havingValue = "true")
-    InitializingBean fanoutConsoleWebFluxCheck() {
-        return () -> {
-            throw new StartRefusedException(ENABLED + " is true, but the console cannot be mounted in a WebFlux "
-                    + "application: remove the property and run the command 'fanout console' instead");
-        };
+    @ConditionalOnSwitch(name = ENABLED)
+    InitializingBean fanoutConsoleWebFluxCheck(Environment environment) {
+        return () -> cannotMount(
+                environment,
+                ENABLED + " is true, but the console cannot be mounted in a WebFlux "
+                        + "application: remove the property and run the command 'fanout console' instead");
+    }
+
+    /** Only warns for spellings such as {@code yes}, with which earlier releases started. */
+    private static void cannotMount(Environment environment, String message) {
+        if ("true".equalsIgnoreCase(environment.getProperty(ENABLED))) {
+            throw new StartRefusedException(message);
+        }
+        LOG.warn(message);
     }
 
     /** Does not fail, because tests and workers often share the web application's configuration. */
     @Bean
     @ConditionalOnNotWebApplication
-    @ConditionalOnProperty(name = ENABLED, havingValue = "true")
+    @ConditionalOnSwitch(name = ENABLED)
     InitializingBean fanoutConsoleWebServerCheck() {
         return () -> LOG.info("The fanout console is not served, because this application has no web server. "
                 + "Add spring-boot-starter-web, or run the command 'fanout console'.");
@@ -76,7 +85,7 @@ public final class FanoutConsoleAutoConfiguration {
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(name = CONSOLE)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
-    @ConditionalOnProperty(name = ENABLED, havingValue = "true")
+    @ConditionalOnSwitch(name = ENABLED)
     @ImportRuntimeHints(ConsoleRuntimeHints.class)
     static class Mount {
 

@@ -2,17 +2,17 @@
 package dev.fanout.spring.boot.autoconfigure;
 
 import dev.fanout.spring.boot.EventAppender;
+import dev.fanout.spring.boot.internal.ConditionalOnSwitch;
 import dev.fanout.spring.boot.internal.append.PublishedEventListener;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 
 /** With {@code fanout.enabled=false}, passes published events to the application's own {@link EventAppender}, if it has one. */
 @AutoConfiguration
-@ConditionalOnProperty(name = "fanout.enabled", havingValue = "false")
+@ConditionalOnSwitch(name = "fanout.enabled", havingValue = "false")
 @ConditionalOnBean(EventAppender.class)
 public final class FanoutDisabledAutoConfiguration {
 

@@ -4,6 +4,7 @@ package dev.fanout.spring.boot.autoconfigure;
 import dev.fanout.Fanout;
 import dev.fanout.StartRefusedException;
 import dev.fanout.spring.boot.FanoutCustomizer;
+import dev.fanout.spring.boot.internal.ConditionalOnSwitch;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import dev.fanout.spring.boot.internal.documents.DocumentRegistry;
 import dev.fanout.spring.boot.internal.documents.DocumentStreamRegistrar;
@@ -12,7 +13,6 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.annotation.Bean;
@@ -24,7 +24,7 @@ import org.springframework.context.annotation.Import;
  * bean for each definition.
  */
 @AutoConfiguration(after = FanoutAutoConfiguration.class)
-@ConditionalOnProperty(name = "fanout.enabled", matchIfMissing = true)
+@ConditionalOnSwitch(name = "fanout.enabled", matchIfMissing = true)
 @ConditionalOnBean(Fanout.class)
 @EnableConfigurationProperties(FanoutProperties.class)
 public final class FanoutDocumentsAutoConfiguration {

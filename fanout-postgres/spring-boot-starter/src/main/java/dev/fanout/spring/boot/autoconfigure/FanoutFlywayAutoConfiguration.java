@@ -3,6 +3,7 @@ package dev.fanout.spring.boot.autoconfigure;
 
 import dev.fanout.StreamSpec;
 import dev.fanout.postgres.flyway.FanoutCallback;
+import dev.fanout.spring.boot.internal.ConditionalOnSwitch;
 import dev.fanout.spring.boot.internal.DataSourceSelection;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import dev.fanout.spring.boot.internal.PropertyMapping;
@@ -12,7 +13,6 @@ import org.flywaydb.core.api.callback.Callback;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -24,7 +24,7 @@ import org.springframework.util.ReflectionUtils;
  * fanout.enabled=false}, because the application's migrations may refer to fanout's schema. A test slice can import this class.
  */
 @AutoConfiguration
-@ConditionalOnProperty(name = "fanout.migration", havingValue = "flyway")
+@ConditionalOnSwitch(name = "fanout.migration", type = FanoutProperties.Migration.class, havingValue = "FLYWAY")
 public final class FanoutFlywayAutoConfiguration {
 
     FanoutFlywayAutoConfiguration() {}

@@ -2,6 +2,7 @@
 package dev.fanout.spring.boot.autoconfigure;
 
 import dev.fanout.Fanout;
+import dev.fanout.spring.boot.internal.ConditionalOnSwitch;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import dev.fanout.spring.boot.internal.HandlerChecks;
 import dev.fanout.spring.boot.internal.RelaxedNames;
@@ -19,7 +20,6 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
@@ -28,7 +28,7 @@ import org.springframework.core.io.ResourceLoader;
 
 /** Runs the application's {@code @FanoutProjection} and {@code @FanoutConsumer} beans, its subscribers, and the sinks in its properties. */
 @AutoConfiguration(after = FanoutAutoConfiguration.class)
-@ConditionalOnProperty(name = "fanout.enabled", matchIfMissing = true)
+@ConditionalOnSwitch(name = "fanout.enabled", matchIfMissing = true)
 @ConditionalOnBean(Fanout.class)
 @EnableConfigurationProperties({FanoutProperties.class, SinkProperties.class})
 public final class FanoutHandlersAutoConfiguration {

@@ -4,6 +4,7 @@ package dev.fanout.spring.boot.autoconfigure;
 import dev.fanout.Fanout;
 import dev.fanout.micrometer.FanoutMetrics;
 import dev.fanout.spring.boot.FanoutCustomizer;
+import dev.fanout.spring.boot.internal.ConditionalOnSwitch;
 import dev.fanout.spring.boot.internal.monitoring.MetricsLifecycle;
 import dev.fanout.spring.boot.internal.monitoring.MetricsProperties;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -13,7 +14,6 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
@@ -28,7 +28,7 @@ import org.springframework.context.annotation.Bean;
             "org.springframework.boot.actuate.autoconfigure.metrics.CompositeMeterRegistryAutoConfiguration",
             "org.springframework.boot.micrometer.metrics.autoconfigure.CompositeMeterRegistryAutoConfiguration"
         })
-@ConditionalOnProperty(
+@ConditionalOnSwitch(
         name = {"fanout.enabled", "fanout.metrics.enabled"},
         matchIfMissing = true)
 @ConditionalOnClass({MeterRegistry.class, FanoutMetrics.class})

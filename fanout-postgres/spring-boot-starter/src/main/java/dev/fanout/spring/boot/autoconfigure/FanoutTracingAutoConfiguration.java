@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.autoconfigure;
 
+import dev.fanout.spring.boot.internal.ConditionalOnSwitch;
 import dev.fanout.spring.boot.internal.tracing.BackgroundQueries;
 import dev.fanout.spring.boot.internal.tracing.BatchLinkHandler;
 import dev.fanout.spring.boot.internal.tracing.TracingCustomizer;
@@ -13,7 +14,6 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.annotation.Order;
@@ -27,7 +27,7 @@ import org.springframework.core.annotation.Order;
             "org.springframework.boot.actuate.autoconfigure.tracing.MicrometerTracingAutoConfiguration",
             "org.springframework.boot.micrometer.tracing.autoconfigure.MicrometerTracingAutoConfiguration"
         })
-@ConditionalOnProperty(name = "fanout.enabled", matchIfMissing = true)
+@ConditionalOnSwitch(name = "fanout.enabled", matchIfMissing = true)
 public final class FanoutTracingAutoConfiguration {
 
     FanoutTracingAutoConfiguration() {}
@@ -47,7 +47,7 @@ public final class FanoutTracingAutoConfiguration {
 
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(Tracer.class)
-    @ConditionalOnProperty(name = "fanout.enabled", matchIfMissing = true)
+    @ConditionalOnSwitch(name = "fanout.enabled", matchIfMissing = true)
     static class Links {
 
         /**

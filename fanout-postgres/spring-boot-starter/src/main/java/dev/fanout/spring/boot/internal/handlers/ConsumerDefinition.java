@@ -49,7 +49,7 @@ record ConsumerDefinition(
                         .concurrency(HandlerBean.number(text))
                         .concurrency());
         Duration lease = bean.attribute(
-                "lease", annotation.lease(), text -> ConsumerSpec.checkLease(HandlerBean.duration(text)));
+                "lease", annotation.lease(), text -> ConsumerSpec.checkLease(bean.duration("lease", text)));
         Tenants tenants = switch (bean.text("tenant", annotation.tenant())) {
             case "" -> Tenants.UNSPECIFIED;
             case FanoutConsumer.ALL_TENANTS -> Tenants.ALL;
@@ -79,7 +79,7 @@ record ConsumerDefinition(
         ChildSpec<Connection> fed =
                 bean.attribute("stream", annotation.stream(), text -> text.isEmpty() ? renamed : renamed.of(text));
         ChildSpec<Connection> delayed =
-                bean.attribute("delay", annotation.delay(), text -> fed.delay(HandlerBean.duration(text)));
+                bean.attribute("delay", annotation.delay(), text -> fed.delay(bean.duration("delay", text)));
         ChildSpec<Connection> queue = bean.retries(
                         delayed, annotation.retrySchedule(), annotation.retryOn(), annotation.noRetryOn())
                 .retryTransientFailures(annotation.retryTransientFailures());

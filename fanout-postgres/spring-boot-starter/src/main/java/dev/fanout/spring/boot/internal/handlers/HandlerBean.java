@@ -4,6 +4,7 @@ package dev.fanout.spring.boot.internal.handlers;
 import dev.fanout.ChildSpec;
 import dev.fanout.StartRefusedException;
 import dev.fanout.spring.boot.FanoutProjection;
+import dev.fanout.spring.boot.internal.AmbiguousValues;
 import dev.fanout.spring.boot.internal.sinks.ConfiguredSink;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
@@ -117,13 +118,16 @@ record HandlerBean(
                         : child.retrySchedule(durations(text)));
     }
 
-    static Duration[] durations(String text) {
+    private Duration[] durations(String text) {
         return text.isBlank()
                 ? new Duration[0]
-                : Arrays.stream(text.split(",", -1)).map(HandlerBean::duration).toArray(Duration[]::new);
+                : Arrays.stream(text.split(",", -1))
+                        .map(step -> duration("retrySchedule", step))
+                        .toArray(Duration[]::new);
     }
 
-    static Duration duration(String text) {
+    Duration duration(String attribute, String text) {
+        AmbiguousValues.checkUnit(this + ", attribute " + attribute, text);
         try {
             return DurationStyle.detectAndParse(text.strip());
         } catch (IllegalArgumentException invalid) {

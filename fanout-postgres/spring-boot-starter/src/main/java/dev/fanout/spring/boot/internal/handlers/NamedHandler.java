@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.handlers;
 
-import static dev.fanout.spring.boot.internal.handlers.HandlerBean.duration;
-
 import dev.fanout.ChildSpec;
 import dev.fanout.Event;
 import dev.fanout.Generations;
@@ -122,8 +120,13 @@ final class NamedHandler
                         unused -> scheduled.retryOn(Throwable.class).noRetryOn(permanent))
                 .filter(routes.filter(""));
         child = option(child, "renamedFrom", FanoutHandler::renamedFrom, ChildSpec::renamedFrom);
-        child = option(child, "delay", FanoutHandler::delay, (spec, text) -> spec.delay(duration(text)));
-        child = option(child, "timeout", FanoutHandler::timeout, (spec, text) -> spec.timeout(duration(text)));
+        child = option(
+                child, "delay", FanoutHandler::delay, (spec, text) -> spec.delay(bean().duration("delay", text)));
+        child = option(
+                child,
+                "timeout",
+                FanoutHandler::timeout,
+                (spec, text) -> spec.timeout(bean().duration("timeout", text)));
         if (methods.stream().anyMatch(method -> method.annotation().fromBeginning())) {
             child = child.fromBeginning();
         }

@@ -55,7 +55,7 @@ record ProjectionDefinition(HandlerBean bean, ChildSpec<Connection> child, BeanP
                 "renamedFrom", annotation.renamedFrom(), text -> text.isEmpty() ? named : named.renamedFrom(text));
         ChildSpec<Connection> attached = bean.attribute("stream", annotation.stream(), renamed::of);
         ChildSpec<Connection> delayed =
-                bean.attribute("delay", annotation.delay(), text -> attached.delay(HandlerBean.duration(text)));
+                bean.attribute("delay", annotation.delay(), text -> attached.delay(bean.duration("delay", text)));
         ChildSpec<Connection> retried = bean.retries(
                         delayed, annotation.retrySchedule(), annotation.retryOn(), annotation.noRetryOn())
                 .retryTransientFailures(annotation.retryTransientFailures());

@@ -68,6 +68,16 @@ class ConsoleConfigurationTest {
     }
 
     @Test
+    void another_spelling_of_true_mounts_it_or_only_warns(CapturedOutput output) {
+        WebApplicationContextRunner enabled = servlet.withPropertyValues("fanout.console.enabled=yes");
+
+        enabled.run(context -> assertThat(context).hasSingleBean(ServletRegistrationBean.class));
+        enabled.withClassLoader(new FilteredClassLoader(Console.class))
+                .run(context -> assertThat(context).hasNotFailed());
+        assertThat(output.getAll()).contains("add the dependency dev.fanout:fanout-console");
+    }
+
+    @Test
     void enabling_it_in_webflux_points_to_the_command_line() {
         new ReactiveWebApplicationContextRunner()
                 .withConfiguration(CONSOLE)

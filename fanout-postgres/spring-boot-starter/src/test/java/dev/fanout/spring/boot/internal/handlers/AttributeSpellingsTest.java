@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.spring.boot.FanoutConsumer;
+import dev.fanout.spring.boot.FanoutEvent;
+import dev.fanout.spring.boot.FanoutHandler;
+import dev.fanout.spring.boot.FanoutProjection;
+import dev.fanout.spring.boot.FanoutSubscriber;
+import dev.fanout.spring.boot.OnEvent;
+import dev.fanout.spring.boot.OnReset;
+import dev.fanout.spring.boot.internal.FanoutProperties;
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.core.io.DefaultResourceLoader;
+import org.springframework.mock.env.MockEnvironment;
+
+/** Each spelling of an annotation attribute gives the same result as the usual one, or a message that names the attribute. */
+@ExtendWith(OutputCaptureExtension.class)
+class AttributeSpellingsTest {
+
+    /** Names and expressions, which have one spelling. */
+    private static final Set<String> TEXT = Set.of(
+            "auditBean",
+            "entity",
+            "filter",
+            "filterFunction",
+            "id",
+            "instance",
+            "name",
+            "onGap",
+            "queue",
+            "renamedFrom",
+            "stream",
+            "tenant",
+            "type",
+            "value");
+
+    @FanoutEvent(type = "placed", entity = "order", id = "id")
+    record Placed(String id) {}
+
+    @FanoutProjection(
+            name = "view",
+            stream = "orders",
+            delay = "${delay:0}",
+            retrySchedule = "${retrySchedule:}",
+            rate = "${rate:}",
+            rebuildRate = "${rebuildRate:}",
+            concurrency = "${concurrency:1}")
+    static class View {
+        @OnEvent
+        void on(Placed event) {}
+    }
+
+    @FanoutConsumer(
+            queue = "jobs",
+            stream = "orders",
+            delay = "${delay:0}",
+            retrySchedule = "${retrySchedule:}",
+            rate = "${rate:}",
+            concurrency = "${concurrency:1}",
+            inFlight = "${inFlight:}",
+            lease = "${lease:30s}")
+    static class Jobs {
+        @OnEvent
+        void on(Placed event) {}
+    }
+
+    static class Mail {
+        @FanoutHandler(
+                value = "mail",
+                delay = "${delay:0}",
+                retrySchedule = "${retrySchedule:}",
+                concurrency = "${concurrency:}",
+                timeout = "${timeout:}")
+        void on(Placed event) {}
+    }
+
+    static Stream<Method> parsedAttributes() {
+        return Stream.of(
+                        FanoutConsumer.class,
+                        FanoutEvent.class,
+                        FanoutHandler.class,
+                        FanoutProjection.class,
+                        FanoutSubscriber.class,
+                        OnEvent.class,
+                        OnReset.class)
+                .flatMap(annotation -> Arrays.stream(annotation.getDeclaredMethods()))
+                .filter(attribute -> attribute.getReturnType() == String.class && !TEXT.contains(attribute.getName()));
+    }
+
+    @ParameterizedTest
+    @MethodSource("parsedAttributes")
+    void spellings_declare_the_same_or_name_the_attribute(Method attribute, CapturedOutput output) {
+        String named = "attribute " + attribute.getName();
+        switch (attribute.getName()) {
+            case "delay", "lease", "retrySchedule", "timeout" -> {
+                assertAlike(attribute, "2m", "120S", " 2m ", "PT2M", "pt2m", "+120000ms");
+                assertThat(output.getAll()).doesNotContain("has no unit");
+                assertAlike(attribute, "2m", "120000");
+                assertThat(output.getAll()).containsOnlyOnce(named + ": 120000 has no unit");
+                assertThatThrownBy(() -> declare(attribute, "2 minutes")).hasMessageContaining(named);
+            }
+            case "concurrency", "inFlight" -> {
+                assertAlike(attribute, "16", "16 ", "+16");
+                assertThatThrownBy(() -> declare(attribute, "0x10")).hasMessageContaining(named);
+            }
+            case "rate", "rebuildRate" -> {
+                assertAlike(attribute, "5/min", "5/min ", "5/60s");
+                assertThatThrownBy(() -> declare(attribute, "5")).hasMessageContaining(named);
+            }
+            default -> throw new AssertionError("add the spellings of " + attribute);
+        }
+    }
+
+    private static void assertAlike(Method attribute, String usual, String... others) {
+        List<Object> expected = declare(attribute, usual);
+        assertThat(expected).isNotEqualTo(declare(attribute.getDeclaringClass(), new MockEnvironment()));
+        for (String other : others) {
+            assertThat(declare(attribute, other)).as("'%s'", other).isEqualTo(expected);
+        }
+    }
+
+    private static List<Object> declare(Method attribute, String value) {
+        return declare(attribute.getDeclaringClass(), new MockEnvironment().withProperty(attribute.getName(), value));
+    }
+
+    private static List<Object> declare(Class<?> annotation, MockEnvironment environment) {
+        FanoutProperties properties = Binder.get(environment).bindOrCreate("fanout", FanoutProperties.class);
+        if (annotation == FanoutConsumer.class) {
+            var jobs = ConsumerDefinition.of(
+                    bean(Jobs.class, environment), Jobs.class.getAnnotation(FanoutConsumer.class));
+            var queue = new RateDefinitions(properties, List.of(jobs)).queue(jobs.queue());
+            return List.of(
+                    settings(queue),
+                    jobs.concurrency(),
+                    jobs.lease(),
+                    jobs.instance().inFlight());
+        }
+        if (annotation == FanoutProjection.class) {
+            var view = ProjectionDefinition.of(
+                    bean(View.class, environment), View.class.getAnnotation(FanoutProjection.class));
+            return settings(new RateDefinitions(properties, List.of()).projection(view.bean(), view.child()));
+        }
+        return settings(NamedHandler.all(List.of(bean(Mail.class, environment)), new DefaultResourceLoader())
+                .get(0)
+                .child());
+    }
+
+    private static List<Object> settings(ChildSpec<?> child) {
+        return Arrays.asList(
+                child.delay(), child.timeout(), child.retryIntervals(), child.concurrency(), child.rates());
+    }
+
+    private static HandlerBean bean(Class<?> type, MockEnvironment environment) {
+        DefaultListableBeanFactory factory = new DefaultListableBeanFactory();
+        factory.registerBeanDefinition("example", new RootBeanDefinition(type));
+        return HandlerBean.all(factory, environment).get(0);
+    }
+}
