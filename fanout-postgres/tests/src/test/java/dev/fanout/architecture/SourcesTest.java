@@ -92,6 +92,7 @@ class SourcesTest {
                 .filteredOn(name -> !name.startsWith("dev.fanout.spring."))
                 .containsOnly(
                         "dev.fanout.jdbc.internal.ThreadTransaction",
+                        "dev.fanout.internal.runtime.Throwables",
                         "dev.fanout.documents.internal.definition.LoaderCall");
     }
 
