@@ -7,6 +7,7 @@ import dev.fanout.spring.boot.internal.FanoutProperties;
 import dev.fanout.spring.boot.internal.HandlerChecks;
 import dev.fanout.spring.boot.internal.RelaxedNames;
 import dev.fanout.spring.boot.internal.SinkProperties;
+import dev.fanout.spring.boot.internal.StatusWarnings;
 import dev.fanout.spring.boot.internal.handlers.HandlerRegistry;
 import dev.fanout.spring.boot.internal.handlers.HandlerShutdown;
 import dev.fanout.spring.boot.internal.handlers.QueueConsumers;
@@ -14,7 +15,6 @@ import dev.fanout.spring.boot.internal.handlers.SubscriberBeans;
 import dev.fanout.spring.boot.internal.handlers.UncalledListeners;
 import dev.fanout.spring.boot.internal.sinks.ConfiguredSink;
 import dev.fanout.spring.boot.internal.sinks.EarlyMappingUpdate;
-import dev.fanout.spring.boot.internal.transaction.HibernateWarnings;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -36,8 +36,8 @@ public final class FanoutHandlersAutoConfiguration {
     FanoutHandlersAutoConfiguration() {}
 
     @Bean
-    HibernateWarnings fanoutHibernateWarnings() {
-        return new HibernateWarnings();
+    StatusWarnings fanoutHibernateWarnings() {
+        return new StatusWarnings();
     }
 
     @Bean
@@ -97,7 +97,7 @@ public final class FanoutHandlersAutoConfiguration {
             ConfigurableListableBeanFactory factory,
             Fanout<?> fanout,
             FanoutProperties properties,
-            HibernateWarnings warnings,
+            StatusWarnings warnings,
             Environment environment) {
         if (!properties.appendOnly()) {
             RelaxedNames.reportDuplicates(fanout, environment);

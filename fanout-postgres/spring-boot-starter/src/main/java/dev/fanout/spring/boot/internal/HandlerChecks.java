@@ -13,7 +13,6 @@ import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.spring.boot.internal.handlers.HandlerRegistry;
 import dev.fanout.spring.boot.internal.transaction.HibernateTenancy;
-import dev.fanout.spring.boot.internal.transaction.HibernateWarnings;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.sql.Connection;
@@ -36,7 +35,7 @@ public final class HandlerChecks implements SmartInitializingSingleton {
 
     private final ConfigurableListableBeanFactory beans;
     private final Codec codec;
-    private final HibernateWarnings warnings;
+    private final StatusWarnings warnings;
     private final boolean appendOnly;
 
     /**
@@ -48,7 +47,7 @@ public final class HandlerChecks implements SmartInitializingSingleton {
      * @param appendOnly whether this process runs no handler
      */
     public HandlerChecks(
-            ConfigurableListableBeanFactory beans, Codec codec, HibernateWarnings warnings, boolean appendOnly) {
+            ConfigurableListableBeanFactory beans, Codec codec, StatusWarnings warnings, boolean appendOnly) {
         this.beans = beans;
         this.codec = codec;
         this.warnings = warnings;

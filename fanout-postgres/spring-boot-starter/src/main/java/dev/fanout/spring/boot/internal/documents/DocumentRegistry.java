@@ -9,8 +9,8 @@ import dev.fanout.documents.DocumentStream;
 import dev.fanout.documents.Documents;
 import dev.fanout.spring.boot.FanoutCustomizer;
 import dev.fanout.spring.boot.internal.FanoutProperties;
+import dev.fanout.spring.boot.internal.StatusWarnings;
 import dev.fanout.spring.boot.internal.transaction.HibernateTenancy;
-import dev.fanout.spring.boot.internal.transaction.HibernateWarnings;
 import jakarta.persistence.EntityManagerFactory;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -131,7 +131,7 @@ public final class DocumentRegistry implements FanoutCustomizer, SmartInitializi
         SpringCacheBypass.install(beans);
         if (HibernateTenancy.PRESENT && hasOwnEngine(beans)) {
             HibernateCacheBypass.install(
-                    beans, beans.getBeanProvider(HibernateWarnings.class).getIfAvailable(HibernateWarnings::new));
+                    beans, beans.getBeanProvider(StatusWarnings.class).getIfAvailable(StatusWarnings::new));
         }
     }
 

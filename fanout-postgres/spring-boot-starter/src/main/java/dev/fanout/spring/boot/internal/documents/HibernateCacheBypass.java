@@ -2,7 +2,7 @@
 package dev.fanout.spring.boot.internal.documents;
 
 import dev.fanout.documents.internal.definition.LoaderCall;
-import dev.fanout.spring.boot.internal.transaction.HibernateWarnings;
+import dev.fanout.spring.boot.internal.StatusWarnings;
 import jakarta.persistence.CacheRetrieveMode;
 import jakarta.persistence.CacheStoreMode;
 import jakarta.persistence.EntityManager;
@@ -30,7 +30,7 @@ final class HibernateCacheBypass {
     private HibernateCacheBypass() {}
 
     /** Covers the session factories that exist in a context and its ancestors. Leaves a factory without a cache unchanged. */
-    static void install(ConfigurableListableBeanFactory beans, HibernateWarnings warnings) {
+    static void install(ConfigurableListableBeanFactory beans, StatusWarnings warnings) {
         HibernateCacheDetector detector = new HibernateCacheDetector(warnings);
         for (String name : beans.getBeanNamesForType(EntityManagerFactory.class, false, false)) {
             Object singleton = beans.getSingleton(name);

@@ -2,7 +2,7 @@
 package dev.fanout.spring.boot.internal.documents;
 
 import dev.fanout.documents.internal.definition.LoaderCall;
-import dev.fanout.spring.boot.internal.transaction.HibernateWarnings;
+import dev.fanout.spring.boot.internal.StatusWarnings;
 import org.hibernate.Session;
 import org.hibernate.SessionEventListener;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
@@ -14,9 +14,9 @@ import org.hibernate.event.spi.PostLoadEventListener;
 /** Reports a loader that uses Hibernate's cache in spite of {@link HibernateCacheBypass}. */
 final class HibernateCacheDetector implements PostLoadEventListener {
 
-    private final HibernateWarnings warnings;
+    private final StatusWarnings warnings;
 
-    HibernateCacheDetector(HibernateWarnings warnings) {
+    HibernateCacheDetector(StatusWarnings warnings) {
         this.warnings = warnings;
     }
 

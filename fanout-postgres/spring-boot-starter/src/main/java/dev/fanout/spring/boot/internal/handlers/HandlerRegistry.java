@@ -22,9 +22,9 @@ import dev.fanout.spring.boot.OnReset;
 import dev.fanout.spring.boot.internal.DataSourceSelection;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import dev.fanout.spring.boot.internal.SinkProperties;
+import dev.fanout.spring.boot.internal.StatusWarnings;
 import dev.fanout.spring.boot.internal.sinks.ConfiguredSink;
 import dev.fanout.spring.boot.internal.transaction.DeliveryTransactionCustomizer;
-import dev.fanout.spring.boot.internal.transaction.HibernateWarnings;
 import dev.fanout.spring.boot.internal.transaction.TransactionalHandlers;
 import java.lang.reflect.Method;
 import java.sql.Connection;
@@ -296,7 +296,7 @@ public final class HandlerRegistry
     private void checkStreams(Fanout<?> fanout) {
         factory.getBean(FanoutProperties.class).streams().forEach((name, stream) -> {
             if (stream.entities().isEmpty() && subscribedStreams().noneMatch(name::equals)) {
-                UnusedStreams.check(name, fanout.inspect(), factory.getBean(HibernateWarnings.class));
+                UnusedStreams.check(name, fanout.inspect(), factory.getBean(StatusWarnings.class));
             }
         });
     }

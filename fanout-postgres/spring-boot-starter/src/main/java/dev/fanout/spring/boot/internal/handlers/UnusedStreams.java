@@ -6,7 +6,7 @@ import dev.fanout.FanoutException;
 import dev.fanout.Inspector;
 import dev.fanout.Status.Problem;
 import dev.fanout.spi.internal.ProblemKind;
-import dev.fanout.spring.boot.internal.transaction.HibernateWarnings;
+import dev.fanout.spring.boot.internal.StatusWarnings;
 import java.util.Comparator;
 import java.util.Locale;
 import java.util.Optional;
@@ -24,7 +24,7 @@ final class UnusedStreams {
 
     private UnusedStreams() {}
 
-    static void check(String stream, Inspector inspector, HibernateWarnings warnings) {
+    static void check(String stream, Inspector inspector, StatusWarnings warnings) {
         try {
             find(stream, inspector).ifPresent(problem -> {
                 LOG.warn("{}. {}", problem.cause(), problem.remedy());

@@ -5,6 +5,7 @@ import dev.fanout.DeliveryContext;
 import dev.fanout.StartRefusedException;
 import dev.fanout.spring.boot.internal.DataSourceSelection;
 import dev.fanout.spring.boot.internal.DataSourceTargets;
+import dev.fanout.spring.boot.internal.StatusWarnings;
 import jakarta.persistence.EntityManagerFactory;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -100,7 +101,7 @@ public final class TransactionManagers {
                 && HibernateTenancy.isUsedTransactionally(factory)) {
             throw new StartRefusedException(subject() + " cannot run: " + cause + ". " + remedy);
         }
-        beans.getBeanProvider(HibernateWarnings.class)
+        beans.getBeanProvider(StatusWarnings.class)
                 .ifAvailable(warnings -> projections.forEach(name -> warnings.add(
                         "hibernate_tenant",
                         name,

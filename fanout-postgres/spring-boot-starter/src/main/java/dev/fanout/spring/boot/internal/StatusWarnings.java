@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.spring.boot.internal.transaction;
+package dev.fanout.spring.boot.internal;
 
 import dev.fanout.Fanout;
 import dev.fanout.FanoutException;
@@ -21,9 +21,9 @@ import org.springframework.beans.factory.DisposableBean;
  * Shows the starter's advice in the status while this process runs. It is for declarations that are probably wrong but
  * may be correct, and so are not refused. Starts a thread only if there is a warning. Thread-safe.
  */
-public final class HibernateWarnings implements DisposableBean {
+public final class StatusWarnings implements DisposableBean {
 
-    private static final Logger LOG = LoggerFactory.getLogger(HibernateWarnings.class);
+    private static final Logger LOG = LoggerFactory.getLogger(StatusWarnings.class);
     private static final Duration INTERVAL = Duration.ofSeconds(8);
     private static final Duration VALIDITY = INTERVAL.multipliedBy(3);
     private static final int MAX_SUBJECT = 500;
@@ -31,13 +31,13 @@ public final class HibernateWarnings implements DisposableBean {
     private final Set<Problem> problems = new HashSet<>();
     private final CompletableFuture<Fanout<?>> engine = new CompletableFuture<>();
     private final ScheduledExecutorService reporter = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread thread = new Thread(task, "fanout-hibernate-warnings");
+        Thread thread = new Thread(task, "fanout-status-warnings");
         thread.setDaemon(true);
         return thread;
     });
 
     /** Creates the reporter without an engine, because the engine's own start can add a warning. */
-    public HibernateWarnings() {}
+    public StatusWarnings() {}
 
     /**
      * Starts reporting.
