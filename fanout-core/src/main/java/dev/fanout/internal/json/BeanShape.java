@@ -33,7 +33,6 @@ record BeanShape(Class<?> type, List<Field> written, List<Field> unwrittenInputs
         boolean belongsTo(Field field) {
             String name = field.getName();
             return name.equals(javaName)
-                    || StoredNames.isInternal(javaName, name)
                     || (settable && (name.equalsIgnoreCase(javaName) || name.equalsIgnoreCase("is" + javaName)));
         }
     }

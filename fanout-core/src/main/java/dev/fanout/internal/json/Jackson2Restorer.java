@@ -14,20 +14,16 @@ import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.PropertyName;
 import com.fasterxml.jackson.databind.annotation.JsonPOJOBuilder;
 import com.fasterxml.jackson.databind.deser.BasicDeserializerFactory;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerBase;
-import com.fasterxml.jackson.databind.deser.BeanDeserializerBuilder;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.deser.BuilderBasedDeserializer;
 import com.fasterxml.jackson.databind.deser.DefaultDeserializationContext;
 import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
-import com.fasterxml.jackson.databind.introspect.Annotated;
 import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
 import com.fasterxml.jackson.databind.introspect.AnnotatedMethod;
 import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
-import com.fasterxml.jackson.databind.introspect.NopAnnotationIntrospector;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.util.NameTransformer;
 import com.fasterxml.jackson.databind.util.TokenBuffer;
@@ -36,14 +32,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Field;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.HashSet;
-import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -57,7 +48,6 @@ final class Jackson2Restorer extends BeanDeserializerModifier implements UnreadP
     private static final ObjectMapper PLAIN = new ObjectMapper();
 
     private final transient Supplier<ObjectMapper> mapper;
-    private final Aliases aliases = new Aliases();
 
     private Jackson2Restorer(Supplier<ObjectMapper> mapper) {
         this.mapper = mapper;
@@ -76,9 +66,7 @@ final class Jackson2Restorer extends BeanDeserializerModifier implements UnreadP
                         instanceof BasicDeserializerFactory factory) {
                     factory.getFactoryConfig().deserializerModifiers().forEach(modifiers::push);
                 }
-                var restorer = new Jackson2Restorer(mapper);
-                context.insertAnnotationIntrospector(restorer.aliases);
-                modifiers.push(restorer);
+                modifiers.push(new Jackson2Restorer(mapper));
                 modifiers.forEach(context::addBeanDeserializerModifier);
             }
         };
@@ -119,61 +107,6 @@ final class Jackson2Restorer extends BeanDeserializerModifier implements UnreadP
                     : new Restoring(deserializer, new Target(type, unread, mapper.get()), NameTransformer.NOP);
         } catch (RuntimeException unwritable) {
             return deserializer; // such as a class with conflicting getters, which is only read
-        }
-    }
-
-    /** Lets each property read its {@link StoredNames}. */
-    @Override
-    public BeanDeserializerBuilder updateBuilder(
-            DeserializationConfig config, BeanDescription description, BeanDeserializerBuilder builder) {
-        Map<String, String> written;
-        try {
-            written = storedNames(builder.getBuildMethod() != null ? built(description) : description.getType());
-        } catch (RuntimeException unwritable) {
-            return builder;
-        }
-        Function<BeanProperty, List<PropertyName>> declared = property -> {
-            var member = property.getMember();
-            var names =
-                    member == null ? null : config.getAnnotationIntrospector().findPropertyAliases(member);
-            return names == null ? List.of() : names;
-        };
-        Set<String> taken = new HashSet<>();
-        builder.getProperties().forEachRemaining(property -> {
-            taken.add(property.getName());
-            declared.apply(property).forEach(alias -> taken.add(alias.getSimpleName()));
-        });
-        builder.getProperties().forEachRemaining(property -> {
-            for (String alias : StoredNames.aliases(property.getName(), written, taken)) {
-                if (!builder.hasIgnorable(alias)) {
-                    List<PropertyName> names = new ArrayList<>(declared.apply(property));
-                    names.add(PropertyName.construct(alias));
-                    aliases.byMember.put(property.getMember(), names);
-                }
-            }
-        });
-        return builder;
-    }
-
-    private Map<String, String> storedNames(JavaType type) {
-        Map<String, String> names = new HashMap<>();
-        mapper.get().getSerializationConfig().introspect(type).findProperties().stream()
-                .filter(BeanPropertyDefinition::couldSerialize)
-                .forEach(one -> names.put(one.getName(), one.getName()));
-        return names;
-    }
-
-    /** Jackson accepts aliases only from an introspector. An inherited member has one instance for each subclass. */
-    private static final class Aliases extends NopAnnotationIntrospector {
-
-        private static final long serialVersionUID = 1L;
-
-        private final transient Map<Annotated, List<PropertyName>> byMember =
-                Collections.synchronizedMap(new IdentityHashMap<>());
-
-        @Override
-        public @Nullable List<PropertyName> findPropertyAliases(Annotated member) {
-            return byMember.get(member);
         }
     }
 

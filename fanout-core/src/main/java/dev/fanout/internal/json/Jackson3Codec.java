@@ -147,14 +147,15 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
         if (problem.isPresent()) {
             throw PayloadClasses.undecodable(type.getTypeName(), problem.get());
         }
-        for (String mismatch : check.mismatches) {
-            if (PayloadClasses.isPublished(mapper.constructType(type).getRawClass())) {
+        check.mismatches.forEach((owner, mismatch) -> {
+            // A nested value may be null, or have a serializer of its own.
+            if (owner.equals(type) && PayloadClasses.isPublished(owner)) {
                 throw PayloadClasses.undecodable(type.getTypeName(), mismatch);
             }
             if (reported.add(mismatch)) {
                 LOG.warn("A payload that is appended as {} cannot be decoded: {}", type.getTypeName(), mismatch);
             }
-        }
+        });
     }
 
     @Override

@@ -3,11 +3,11 @@ package dev.fanout.internal.json;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.lang.reflect.Type;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Iterator;
-import java.util.List;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -38,7 +38,7 @@ final class Jackson3DecodeCheck {
     private final Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
 
     /** Explains each class that can read another program's JSON at best, but not its own. */
-    final List<String> mismatches = new ArrayList<>();
+    final Map<Class<?>, String> mismatches = new LinkedHashMap<>();
 
     Jackson3DecodeCheck(ObjectMapper mapper) {
         this.mapper = mapper;
@@ -110,7 +110,7 @@ final class Jackson3DecodeCheck {
         if (!canCreate(bean)) {
             return PayloadClasses.noCreator(bean.handledType());
         }
-        unwrittenParameter(bean).ifPresent(mismatches::add);
+        unwrittenParameter(bean).ifPresent(mismatch -> mismatches.put(bean.handledType(), mismatch));
         String problem = restored ? null : lostFields(bean);
         for (Iterator<SettableBeanProperty> all = bean.properties(); problem == null && all.hasNext(); ) {
             SettableBeanProperty property = all.next();
@@ -129,6 +129,7 @@ final class Jackson3DecodeCheck {
         Set<String> written = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
         try {
             if (!(bean instanceof BeanDeserializer)
+                    || bean.getValueType().isAbstract()
                     || creators.canCreateUsingDelegate()
                     || !(mapper._serializationContext().findValueSerializer(bean.handledType())
                             instanceof BeanSerializerBase serializer)) {

@@ -120,6 +120,15 @@ final class UnreadProperties<P> {
                         !read.contains(field.getName()) && written.stream().noneMatch(one -> one.belongsTo(field)))
                 .toList();
         for (Written<P> property : written) {
+            String plain = property.name().replaceFirst("\\$.+", "");
+            if (arguments.contains(plain) && !writtenNames.contains(plain)) {
+                LOG.warn(
+                        "{} cannot read '{}', because Jackson writes it as '{}'. In Kotlin, remove internal or add @get:JsonProperty(\"{}\")",
+                        type.getName(),
+                        plain,
+                        property.name(),
+                        plain);
+            }
             if (property.isReadOnly(type) || ignored.contains(property.name()) || read.contains(property.name())) {
                 continue;
             }

@@ -102,6 +102,28 @@ class GeneratedEventClassesTest {
         }
     }
 
+    /** Has both remedies. */
+    static final class Remedied {
+        private final String eMail;
+        private final int count;
+
+        public Remedied(String eMail, int count) {
+            this.eMail = eMail;
+            this.count = count;
+        }
+
+        @JsonAlias("email")
+        public String getEMail() {
+            return eMail;
+        }
+
+        @JsonProperty("count")
+        @SuppressWarnings("IdentifierName")
+        public int getCount$shop() {
+            return count;
+        }
+    }
+
     /** Kotlin's {@code internal val count}. */
     @SuppressWarnings("IdentifierName")
     static final class Counted {
@@ -122,7 +144,7 @@ class GeneratedEventClassesTest {
         }
     }
 
-    /** Also has {@code private val secret}. */
+    /** Has the remedy, and {@code private val secret}. */
     @SuppressWarnings("IdentifierName")
     static final class Hidden {
         private final String id;
@@ -139,6 +161,7 @@ class GeneratedEventClassesTest {
             return id;
         }
 
+        @JsonProperty("count")
         public int getCount$shop() {
             return count;
         }
@@ -149,6 +172,7 @@ class GeneratedEventClassesTest {
         }
     }
 
+    @FanoutEvent(type = "order.viewed")
     record View(Placed order) {}
 
     static class Mail {
@@ -182,7 +206,7 @@ class GeneratedEventClassesTest {
     }
 
     @Test
-    void aClassThatMayOnlyBeReadGetsOneWarning(CapturedOutput output) {
+    void aNestedClassGetsOneWarning(CapturedOutput output) {
         runner.run(context -> {
             Codec codec = context.getBean(Codec.class);
             codec.checkDecodable(View.class);
@@ -196,18 +220,33 @@ class GeneratedEventClassesTest {
     }
 
     @Test
-    void aNameThatBoot3StoredIsRead() {
-        runner.run(context -> assertThat(
-                        context.getBean(Codec.class).decode("{\"id\":\"1\",\"email\":\"a\"}", Registered.class))
-                .returns("a", Registered::getEMail));
+    void aNameThatBoot3StoredGetsOneWarningWhoseRemedyReadsIt(CapturedOutput output) {
+        runner.run(context -> {
+            Codec codec = context.getBean(Codec.class);
+            codec.checkDecodable(Registered.class);
+            codec.decode("{\"id\":\"1\",\"email\":\"a\"}", Registered.class);
+
+            if (!BOOT3) {
+                assertThat(codec.decode("{\"count\":1,\"email\":\"a\"}", Remedied.class))
+                        .returns("a", Remedied::getEMail);
+            }
+            assertThat(output.getAll().lines().filter(line -> line.contains("getEMail()")))
+                    .hasSize(BOOT3 ? 0 : 1)
+                    .allMatch(line -> line.contains("$Registered.") && line.contains("@JsonAlias(\"email\")"));
+        });
     }
 
     @Test
-    void anInternalValIsReadAndDoesNotHideALostPrivateVal() {
+    void anInternalValGetsAWarningAndALostPrivateValIsRefused(CapturedOutput output) {
         runner.run(context -> {
             Codec codec = context.getBean(Codec.class);
 
-            assertRoundTrip(codec, new Counted("1", 2));
+            codec.checkDecodable(Counted.class);
+            assertRoundTrip(codec, new Remedied("a", 2));
+
+            assertThat(output)
+                    .containsOnlyOnce("@get:JsonProperty(\"count\")")
+                    .contains("$Counted cannot read 'count'");
             assertThatThrownBy(() -> codec.encode(new Hidden("1", 2, "s"))).hasMessageContaining("[secret]");
         });
     }
