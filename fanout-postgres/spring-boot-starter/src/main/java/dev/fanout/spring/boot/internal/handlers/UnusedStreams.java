@@ -53,7 +53,7 @@ final class UnusedStreams {
                 name,
                 "the properties under " + prefix(name) + " have no effect, because no entity type is routed to stream '"
                         + name + "', and no handler reads it",
-                remedy + prefix(name) + ".entities, or remove the properties."));
+                remedy + prefix(name) + ".entities. Ignore this if your appends name the stream with publish(..)."));
     }
 
     private static boolean isUsed(Inspector.Stream stream, Inspector.Topology topology) {
