@@ -6,6 +6,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Payload;
 import dev.fanout.Queue;
 import dev.fanout.Subscriber.Gap;
+import dev.fanout.spring.boot.internal.transaction.JoiningAttributeSource;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -163,21 +164,24 @@ final class HandlerMethod {
         }
     }
 
-    /** Warns if a method that runs in the delivery's transaction, or its class, has a retry annotation. */
+    /** Warns if a method that runs in the delivery's transaction, or its class, has a retry annotation, and records the exceptions that it swallows. */
     static void warnOfRetryAdvice(HandlerBean bean, Class<?> owner, Method declared) {
         Method method = AopUtils.getMostSpecificMethod(declared, owner);
         Stream.of(method, owner)
                 .map(element -> MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY))
                 .flatMap(annotations -> RETRY_ADVICE.stream().filter(annotations::isPresent))
                 .findFirst()
-                .ifPresent(advice -> LOG.warn(
-                        "{}, method {}: @{} retries inside the delivery's transaction, so a failed attempt can roll back"
-                                + " the later attempts and the recovery. Remove it and let fanout retry, or call the method"
-                                + " from a handler without a transaction in another bean: see \"Move a listener that"
-                                + " retries\" in docs/recipes/from-modulith.md",
-                        bean,
-                        HandlerBean.signature(method),
-                        advice));
+                .ifPresent(advice -> {
+                    JoiningAttributeSource.install(bean.factory(), true);
+                    LOG.warn(
+                            "{}, method {}: @{} retries inside the delivery's transaction, so a failed attempt can roll back"
+                                    + " the later attempts and the recovery. Remove it and let fanout retry, or call the method"
+                                    + " from a handler without a transaction in another bean: see \"Move a listener that"
+                                    + " retries\" in docs/recipes/from-modulith.md",
+                            bean,
+                            HandlerBean.signature(method),
+                            advice);
+                });
     }
 
     private static boolean isEventList(ResolvableType type) {

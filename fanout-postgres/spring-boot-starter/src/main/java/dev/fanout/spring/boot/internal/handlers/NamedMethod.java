@@ -127,7 +127,7 @@ record NamedMethod(
                             + " the manager of fanout's DataSource, or move the transaction to another bean that the"
                             + " handler calls at least once");
         }
-        JoiningAttributeSource.install(bean.factory());
+        JoiningAttributeSource.install(bean.factory(), false);
     }
 
     String name() {

@@ -17,13 +17,14 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /**
  * Makes the proxy of a {@code REQUIRES_NEW} handler join the delivery's transaction, which is already new for each event.
  * A second transaction would commit without the handler's position. Every other call keeps its declared attributes.
- * Within a delivery, it also lets {@link RollbackCause} see the exceptions of transactional methods.
+ * If a handler has retry advice, it also lets {@link RollbackCause} see the exceptions of transactional methods.
  */
 public final class JoiningAttributeSource implements TransactionAttributeSource {
 
     private static final ThreadLocal<Method> HANDLER = new ThreadLocal<>();
 
     private final TransactionAttributeSource declared;
+    private volatile boolean recordsFailures;
 
     private JoiningAttributeSource(TransactionAttributeSource declared) {
         this.declared = declared;
@@ -33,12 +34,16 @@ public final class JoiningAttributeSource implements TransactionAttributeSource 
      * Wraps the attribute source of each transaction interceptor, unless it is already wrapped.
      *
      * @param beans the application's beans
+     * @param recordFailures whether to start recording the exceptions of transactional methods in deliveries
      */
-    public static void install(ListableBeanFactory beans) {
+    public static void install(ListableBeanFactory beans, boolean recordFailures) {
         for (TransactionAspectSupport advice : beans.getBeanProvider(TransactionAspectSupport.class)) {
             TransactionAttributeSource source = advice.getTransactionAttributeSource();
             if (source != null && !(source instanceof JoiningAttributeSource)) {
                 advice.setTransactionAttributeSource(new JoiningAttributeSource(source));
+            }
+            if (recordFailures && advice.getTransactionAttributeSource() instanceof JoiningAttributeSource joining) {
+                joining.recordsFailures = true;
             }
         }
     }
@@ -63,7 +68,8 @@ public final class JoiningAttributeSource implements TransactionAttributeSource 
 
     @Override
     public @Nullable TransactionAttribute getTransactionAttribute(Method method, @Nullable Class<?> type) {
-        TransactionAttribute attribute = RollbackCause.observe(declared.getTransactionAttribute(method, type));
+        TransactionAttribute attribute = declared.getTransactionAttribute(method, type);
+        attribute = recordsFailures ? RollbackCause.observe(attribute) : attribute;
         Method handler = HANDLER.get();
         if (attribute == null
                 || handler == null

@@ -52,7 +52,7 @@ final class RollbackCause {
     static UnexpectedRollbackException failure() {
         Throwable first = FIRST.get();
         String reason = first == null
-                ? ", usually by a caught exception of JPA, a repository or a TransactionTemplate"
+                ? ", usually by a caught exception of a @Transactional method or a JPA call"
                 : " by the caught exception " + Throwables.text(first);
         var failure = new UnexpectedRollbackException("the delivery's transaction was marked rollback-only" + reason
                 + ". If the handler has retry advice, remove it. If your code catches the exception, let it propagate,"

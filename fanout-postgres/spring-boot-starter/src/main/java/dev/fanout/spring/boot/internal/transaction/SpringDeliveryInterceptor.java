@@ -48,7 +48,6 @@ public final class SpringDeliveryInterceptor implements DeliveryInterceptor {
     @Override
     public void check(List<String> projections) {
         binder = new TransactionManagers(beans, dataSource, projections).binder();
-        JoiningAttributeSource.install(beans);
     }
 
     @Override

@@ -42,9 +42,11 @@ import org.springframework.retry.annotation.EnableRetry;
 import org.springframework.retry.annotation.Recover;
 import org.springframework.retry.annotation.Retryable;
 import org.springframework.transaction.UnexpectedRollbackException;
+import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.interceptor.TransactionInterceptor;
 
 /** Checks the messages about retry advice, and about exceptions that are caught inside a delivery. */
 @FanoutTest
@@ -219,7 +221,7 @@ class RetryAdviceTest {
 
     @Test
     void the_failure_shows_the_first_exception_that_marked_its_own_transaction() {
-        application(Catches.class, Service.class).run(context -> {
+        application(Recovers.class, Catches.class, Service.class).run(context -> {
             assertThat(park(context, "catches", "1")).contains("refused 1");
             assertThat(park(context, "catches", "2")).contains("refused 2");
         });
@@ -235,6 +237,14 @@ class RetryAdviceTest {
         });
 
         assertThat(output.getAll()).contains("Suppressed: java.lang.IllegalStateException: first attempt");
+    }
+
+    @Test
+    void without_retry_advice_the_attribute_source_stays_as_it_is() {
+        application(Catches.class, Service.class)
+                .run(context -> assertThat(
+                                context.getBean(TransactionInterceptor.class).getTransactionAttributeSource())
+                        .isInstanceOf(AnnotationTransactionAttributeSource.class));
     }
 
     private static String park(ApplicationContext context, String child, String id) throws Exception {
