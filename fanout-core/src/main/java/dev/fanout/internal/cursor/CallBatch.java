@@ -7,7 +7,6 @@ import dev.fanout.internal.delivery.BatchDelivery;
 import dev.fanout.internal.delivery.TimeSlice;
 import dev.fanout.internal.dispatch.Call;
 import dev.fanout.internal.dispatch.CheckpointContent;
-import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.LogRecord;
 import java.util.List;
@@ -59,13 +58,7 @@ final class CallBatch implements BatchDelivery.Batch {
 
     @Override
     public int attempt(Event event) {
-        for (Slot slot : call.isRetry() ? call.slots() : List.<Slot>of()) {
-            if (slot.record().event().id().equals(event.id())) {
-                long entity = slot.record().entityNo();
-                return slot.failedAttempts() + delivery.retryTracker.attempts(entity) + 1;
-            }
-        }
-        return 1;
+        return delivery.dispatcher.attempt(call, event);
     }
 
     @Override
@@ -119,10 +112,10 @@ final class CallBatch implements BatchDelivery.Batch {
     @Override
     public void committed(Advance checkpoint) {
         if (delivery.commitsGates) {
-            delivery.dispatcher.settle(call, outcomes, checkpoint.gates());
+            delivery.window.acknowledge(call, outcomes, checkpoint.gates());
             return;
         }
-        delivery.dispatcher.settle(call, outcomes);
+        delivery.window.acknowledge(call, outcomes);
         checkpointer.committed(Objects.requireNonNull(content), checkpoint);
     }
 }

@@ -8,7 +8,6 @@ import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.TimeSlice;
 import dev.fanout.internal.dispatch.Call;
 import dev.fanout.internal.dispatch.Dispatcher;
-import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.internal.dispatch.Window;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.runtime.MdcScope;
@@ -221,14 +220,9 @@ final class CallRunner<T> {
 
     /** Returns whether the call has not failed. */
     private boolean complete(Call call, DeliveryResult result) {
-        Slot first = call.slots().get(0);
-        int retries = first.retries()
-                + Math.max(0, delivery.retryTracker.attempts(first.record().entityNo()) - 1);
-        dispatcher.complete(call, result);
-        if (call.isRecovery()) {
-            delivery.retryTracker.health().recovered(delivery.platform.nanoTime());
-            delivery.retryScheduler.recovered(delivery.attachment, retries);
-        }
+        dispatcher
+                .complete(call, result)
+                .ifPresent(retries -> delivery.retryScheduler.recovered(delivery.attachment, retries));
         return result.failure() == null;
     }
 

@@ -16,7 +16,6 @@ import dev.fanout.spi.Store;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,8 +62,8 @@ final class CursorFailures {
         seenSettled = settled;
         pauses = progressed ? 0 : pauses;
         boolean failed = false;
-        for (Call call = dispatcher.takeFailed(); call != null; call = dispatcher.takeFailed()) {
-            handle(call, Objects.requireNonNull(call.failure()));
+        for (Call.Failure call = dispatcher.takeFailed(); call != null; call = dispatcher.takeFailed()) {
+            handle(call, call.outcome());
             failed = true;
         }
         if (progressed && !failed && retryTracker.size() == 0) {
@@ -73,7 +72,7 @@ final class CursorFailures {
         return failed;
     }
 
-    private void handle(Call call, Outcome failure) {
+    private void handle(Call.Failure call, Outcome failure) {
         Slot culprit = call.culprit();
         if (FailurePolicy.pausesPartition(failure)) {
             dispatcher.release(call, reader::unload);
@@ -88,7 +87,7 @@ final class CursorFailures {
             }
         } else if (culprit == null) {
             // With several threads the call has one entity, whose events may have been erased meanwhile.
-            long entity = call.slots().get(0).record().entityNo();
+            long entity = call.call().slots().get(0).record().entityNo();
             dispatcher.release(call, delivery.threads == 1 ? () -> {} : () -> reader.evict(entity));
             delivery.reporter.failed(failure, null, delivery.cursorState.position(), Duration.ZERO);
         } else if (culprit.isRedelivery()) {
@@ -99,7 +98,7 @@ final class CursorFailures {
         }
     }
 
-    private void retryOrPark(Call call, Slot culprit, Outcome failure) {
+    private void retryOrPark(Call.Failure call, Slot culprit, Outcome failure) {
         LogRecord record = culprit.record();
         long entity = record.entityNo();
         long now = delivery.platform.nanoTime();
@@ -126,7 +125,7 @@ final class CursorFailures {
     }
 
     /** Parks an entity, or keeps it parked. {@code request} is the number of the request that this completes, or 0. */
-    private void park(Call call, Slot culprit, Outcome failure, int attempts, int request) {
+    private void park(Call.Failure call, Slot culprit, Outcome failure, int attempts, int request) {
         LogRecord record = culprit.record();
         Blocked blocked = new Blocked(
                 record.entityNo(),
@@ -140,7 +139,7 @@ final class CursorFailures {
         checkpointer.afterParking(() -> {
             delivery.crashGuard.parked(record);
             if (blocked.automatic()) {
-                delivery.retryScheduler.parked(delivery.attachment, call.begun());
+                delivery.retryScheduler.parked(delivery.attachment, call.call().begun());
             }
             if (!culprit.isRedelivery()) {
                 delivery.reporter.parked(record, blocked, failure);

@@ -5,6 +5,7 @@ import dev.fanout.internal.delivery.ChildFilterRunner;
 import dev.fanout.internal.delivery.Disposition;
 import dev.fanout.internal.dispatch.SkippedRecords;
 import dev.fanout.internal.dispatch.Slot;
+import dev.fanout.internal.dispatch.Slot.Source;
 import dev.fanout.internal.dispatch.Window;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.runtime.DeferredEventException;
@@ -99,7 +100,7 @@ final class PageAdmission {
         if (delivery.childRuntime.latestOnly()) {
             requeueReplaced(examined, gates);
         }
-        window.admit(slots(result, rejected), gates, mode == Mode.RETRY);
+        window.admit(slots(result, rejected, mode == Mode.RETRY ? Source.RETRY : Source.LOG), gates);
         if (mode == Mode.RETRY) {
             // An event that needs no call any more is no evidence that the target is up.
             examined.stream()
@@ -159,7 +160,7 @@ final class PageAdmission {
     }
 
     /** The filter has not seen the records that follow one for which it failed, so those are skipped. */
-    private List<Slot> slots(ChildFilterRunner.FilterResult result, Map<Long, Disposition> rejected) {
+    private List<Slot> slots(ChildFilterRunner.FilterResult result, Map<Long, Disposition> rejected, Source source) {
         Map<Long, ChildFilterRunner.FilterFailure> failures = new HashMap<>();
         result.failures().forEach(failure -> failures.put(failure.record().entityNo(), failure));
         Slot.Page page = new Slot.Page();
@@ -167,9 +168,10 @@ final class PageAdmission {
         for (LogRecord record : result.examined()) {
             ChildFilterRunner.FilterFailure failure = failures.isEmpty() ? null : failures.get(record.entityNo());
             if (failure == null || record.position() < failure.record().position()) {
-                slots.add(new Slot(record, page, rejected.getOrDefault(record.position(), Disposition.PENDING), null));
+                slots.add(new Slot(
+                        record, page, source, rejected.getOrDefault(record.position(), Disposition.PENDING), null));
             } else if (record.position() == failure.record().position()) {
-                slots.add(new Slot(record, page, Disposition.PENDING, failure.outcome()));
+                slots.add(new Slot(record, page, source, Disposition.PENDING, failure.outcome()));
             } else {
                 skipped.skipEntity(record);
             }

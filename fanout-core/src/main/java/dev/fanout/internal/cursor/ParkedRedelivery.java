@@ -182,7 +182,7 @@ final class ParkedRedelivery {
             long version = slot.record().event().version();
             slot.setHistory(request, execution.attempts.getOrDefault(version, 0));
         }
-        window.admit(slots, Map.of(entity, gate), true);
+        window.admit(slots, Map.of(entity, gate));
     }
 
     /**
@@ -248,7 +248,7 @@ final class ParkedRedelivery {
     }
 
     private static Slot slot(LogRecord record, Disposition disposition, @Nullable Outcome failure) {
-        return new Slot(record, Slot.Page.PARKED, disposition, failure);
+        return new Slot(record, new Slot.Page(), Slot.Source.PARKED, disposition, failure);
     }
 
     /** Forgets all requests, because the worker reloads its state. */

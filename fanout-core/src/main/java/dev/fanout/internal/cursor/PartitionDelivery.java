@@ -14,7 +14,7 @@ import dev.fanout.internal.delivery.ForeignVersionDetector;
 import dev.fanout.internal.delivery.ProjectionInvoker;
 import dev.fanout.internal.delivery.TimeSlice;
 import dev.fanout.internal.delivery.TransactionalDelivery;
-import dev.fanout.internal.dispatch.CallSizer;
+import dev.fanout.internal.dispatch.CallSizePolicy;
 import dev.fanout.internal.dispatch.Dispatcher;
 import dev.fanout.internal.dispatch.Window;
 import dev.fanout.internal.failure.CallBudget;
@@ -64,7 +64,7 @@ final class PartitionDelivery<T> {
     final RetryTracker retryTracker;
     final RetryScheduler retryScheduler;
     final Window window;
-    final CallSizer callSizer;
+    final CallSizePolicy callSizer;
     final Dispatcher dispatcher;
     final CrashGuard crashGuard;
     final DiscardedEvents discarded;
@@ -136,7 +136,7 @@ final class PartitionDelivery<T> {
         this.discarded = new DiscardedEvents(lease, attachment, store, cursorState, window);
         this.isProjection = spec.projection() != null || spec.transactional() != null;
         long now = platform.nanoTime();
-        this.callSizer = new CallSizer(
+        this.callSizer = new CallSizePolicy(
                 memoryBudget, isProjection && !child.periodicWork().limitsItsCalls(), now);
         Dispatcher.Target target = new Dispatcher.Target(
                 threads,
@@ -145,8 +145,13 @@ final class PartitionDelivery<T> {
                 spec.isTransactionPerEvent());
         this.crashGuard = new CrashGuard(lease, this, context);
         this.dispatcher = new Dispatcher(
-                window, target, callSizer, new CallBudget(threads, settings, now), retryTracker, platform);
-        dispatcher.isolateWhile(crashGuard::isIsolated);
+                window,
+                target,
+                callSizer,
+                new CallBudget(threads, settings, now),
+                retryTracker,
+                platform,
+                crashGuard::isIsolated);
     }
 
     private BatchDelivery batchDelivery(@Nullable ForeignVersionDetector detector) {

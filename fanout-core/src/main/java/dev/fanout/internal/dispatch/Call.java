@@ -2,42 +2,48 @@
 package dev.fanout.internal.dispatch;
 
 import dev.fanout.Outcome;
-import dev.fanout.internal.delivery.DeliveryResult;
-import dev.fanout.internal.failure.CallBudget.Turn;
 import dev.fanout.spi.LogRecord;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The events that a thread has taken from the {@link Dispatcher}. Their entities get no other call meanwhile. */
+/**
+ * The events that a thread has taken from the {@link Dispatcher}. Their entities get no other call until it is released. A
+ * call that fails becomes a {@link Failure} first.
+ */
 public final class Call {
 
-    final Turn turn;
+    /** How the dispatcher has chosen the events. */
+    enum Kind {
+        OLDEST,
+        /** A first attempt from further on in the log, because the oldest events all fail. */
+        SAMPLE,
+        RETRY
+    }
+
+    /**
+     * A failed call that waits for the worker's decision.
+     *
+     * @param culprit the slot that the outcome is about, or null if that is unknown
+     */
+    public record Failure(Call call, Outcome outcome, @Nullable Slot culprit, boolean pausesPartition) {}
+
+    final Kind kind;
     final long begun;
     final long failureSequence;
     final List<Slot> slots = new ArrayList<>();
-    final List<EntityQueue> entities = new ArrayList<>();
+    final Set<EntityQueue> entities = new LinkedHashSet<>();
+    private final boolean isIsolated;
     long bytes;
 
     /** The number of leading slots that are settled. */
     int settled;
 
-    DeliveryResult result = DeliveryResult.NOT_CALLED;
-
-    @Nullable
-    Slot culprit;
-
-    /** Whether the result asks the whole partition to wait. */
-    boolean pauses;
-
-    boolean succeeded;
-    boolean isIsolated;
-
-    /** Whether the call has taken a sample instead of the oldest entity. */
-    boolean isSample;
-
-    Call(Turn turn, long begun, long failureSequence) {
-        this.turn = turn;
+    Call(Kind kind, boolean isIsolated, long begun, long failureSequence) {
+        this.kind = kind;
+        this.isIsolated = isIsolated;
         this.begun = begun;
         this.failureSequence = failureSequence;
     }
@@ -60,26 +66,11 @@ public final class Call {
     }
 
     public boolean isRetry() {
-        return turn == Turn.RETRY;
-    }
-
-    /** Returns whether a completed call has applied an event that had failed before. */
-    public boolean isRecovery() {
-        return succeeded && isRetry();
+        return kind == Kind.RETRY;
     }
 
     /** Returns the failure of the filter, if this call only reports that. */
     public @Nullable Outcome filterFailure() {
         return slots.get(0).failure;
-    }
-
-    /** Returns why a completed call has not settled all its events; null if it only ran out of time. */
-    public @Nullable Outcome failure() {
-        return result.failure();
-    }
-
-    /** Returns the slot that {@link #failure()} is about, or null if that is unknown. */
-    public @Nullable Slot culprit() {
-        return culprit;
     }
 }

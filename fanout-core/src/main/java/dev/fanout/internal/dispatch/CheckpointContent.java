@@ -56,7 +56,7 @@ public final class CheckpointContent {
         Map<Long, Long> released = new HashMap<>();
         for (Slot slot : slots) {
             LogRecord record = slot.record;
-            if (!slot.isPreset
+            if (slot.needs != Slot.Needs.NO_CALL
                     && (slot.disposition == Disposition.APPLIED || slot.disposition == Disposition.SKIPPED)) {
                 gates.merge(record.entityNo(), record.event().version(), Math::max);
                 acknowledged.add(record);
@@ -70,7 +70,7 @@ public final class CheckpointContent {
             }
             if (!slot.isRedelivery()) {
                 added.add(record.position(), record.position() + 1, slot.disposition.asCounts());
-            } else if (!slot.staysParked) {
+            } else if (slot.source == Slot.Source.PARKED) {
                 released.merge(record.entityNo(), record.event().version(), Math::max);
                 recount(record.position(), slot.disposition.asCounts(), cursor, ahead);
             }

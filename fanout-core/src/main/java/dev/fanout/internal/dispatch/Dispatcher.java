@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.dispatch;
 
+import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.failure.CallBudget;
@@ -14,7 +15,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Hands the ready entities of a {@link Window} to free threads. New events, retries and requeued events all pass through
  * it. An entity has one call at a time, so its events keep their order, and a slow call delays no other entity. {@link
- * CallBudget} chooses between a first attempt and a retry, {@link ReadyQueue} the entity, and {@link CallSizer} the number
+ * CallBudget} chooses between a first attempt and a retry, {@link ReadyQueue} the entity, and {@link CallSizePolicy} the number
  * of events.
  *
  * <p>With one thread, a call spans entities. With several, a call has one entity, and one event unless the handler takes
@@ -50,18 +51,24 @@ public final class Dispatcher {
      * @param rollsBack whether a failure undoes the call's earlier events
      * @param oneEvent whether a call must have a single event
      */
-    public record Target(int threads, boolean oneTenant, boolean rollsBack, boolean oneEvent) {}
+    public record Target(int threads, boolean oneTenant, boolean rollsBack, boolean oneEvent) {
+
+        /** Returns whether a call can have several entities. With several threads, those would wait for each other. */
+        public boolean spansEntities() {
+            return threads == 1;
+        }
+    }
 
     private final Window window;
     private final Target target;
-    private final CallSizer sizer;
+    private final CallSizePolicy sizer;
     private final CallBudget budget;
     private final RetryTracker retryTracker;
     private final Platform platform;
-    private final Queue<Call> failed = new ArrayDeque<>();
+    private final BooleanSupplier isolated;
+    private final Queue<Call.Failure> failed = new ArrayDeque<>();
     private final RetryShare retryShare = new RetryShare();
 
-    private BooleanSupplier isolated = () -> false;
     private int running;
     private int oldestFailures;
     private int permits = Integer.MAX_VALUE;
@@ -76,24 +83,22 @@ public final class Dispatcher {
     /** The tenant that was left out of the last call, and gets the next. */
     private @Nullable String trailingTenant;
 
+    /** Creates a dispatcher, which hands out one event at a time while the partition is {@code isolated}. */
     public Dispatcher(
             Window window,
             Target target,
-            CallSizer sizer,
+            CallSizePolicy sizer,
             CallBudget budget,
             RetryTracker retryTracker,
-            Platform platform) {
+            Platform platform,
+            BooleanSupplier isolated) {
         this.window = window;
         this.target = target;
         this.sizer = sizer;
         this.budget = budget;
         this.retryTracker = retryTracker;
         this.platform = platform;
-    }
-
-    /** Hands out one event at a time while a condition holds. Must be called before the first {@link #take}. */
-    public void isolateWhile(BooleanSupplier condition) {
-        isolated = condition;
+        this.isolated = isolated;
     }
 
     private boolean isBlocked() {
@@ -113,16 +118,17 @@ public final class Dispatcher {
             if (turn == Turn.WAIT) {
                 return null;
             }
-            Call call = new Call(turn, now, retryTracker.health().failureSequence());
-            call.isIsolated = isolated.getAsBoolean();
-            boolean single = call.isIsolated || target.oneEvent() || (perEvent && target.threads() > 1);
+            Call.Kind kind = turn == Turn.RETRY ? Call.Kind.RETRY : kindOfFirstAttempt();
+            Call call = new Call(
+                    kind, isolated.getAsBoolean(), now, retryTracker.health().failureSequence());
+            boolean single = call.isIsolated() || target.oneEvent() || (perEvent && !target.spansEntities());
             int limit = single ? 1 : Math.min(permits, sizer.events(perEvent, isShared));
             if (turn == Turn.RETRY) {
-                takeRetries(call, limit, perEvent || target.threads() > 1 ? 1 : budget.retriesPerCall());
+                takeRetries(call, limit, perEvent || !target.spansEntities() ? 1 : budget.retriesPerCall());
             } else {
                 takeFirstAttempts(call, limit);
             }
-            call.entities.forEach(window::unqueue);
+            window.start(call);
             retryShare.started(call);
             budget.started(turn, call.entities.size(), now);
             permits -= permits == Integer.MAX_VALUE ? 0 : call.slots.size();
@@ -155,24 +161,27 @@ public final class Dispatcher {
         for (EntityQueue entity : ready) {
             boolean fits = call.entities.isEmpty()
                     || !target.oneTenant()
-                    || call.entities.get(0).tenant.equals(entity.tenant);
+                    || window.entityOf(call.slots.get(0)).tenant.equals(entity.tenant);
             // A batch that fails as a whole would be split again, which doubles each retry.
-            boolean probes = entities == 1 && entity.waiting.element().failedAttempts() > 0;
+            boolean probes = entities == 1 && entity.waiting.element().failedAttempts > 0;
             if (call.entities.size() == entities || !fits || !takeRun(call, entity, probes ? 1 : limit)) {
                 return;
             }
         }
     }
 
-    private void takeFirstAttempts(Call call, int limit) {
+    private Call.Kind kindOfFirstAttempt() {
         sampledLast = oldestFailures >= FAILURES_BEFORE_SAMPLING && !sampledLast;
-        call.isSample = sampledLast;
         wantsSample |= sampledLast;
+        return sampledLast ? Call.Kind.SAMPLE : Call.Kind.OLDEST;
+    }
+
+    private void takeFirstAttempts(Call call, int limit) {
         EntityQueue owed = trailingTenant == null ? null : window.ready.next(trailingTenant);
         trailingTenant = null;
         EntityQueue entity =
                 sampledLast ? window.ready.sample(samples++) : owed != null ? owed : window.ready.next(null);
-        if (entity != null && (sampledLast || target.threads() > 1)) {
+        if (entity != null && (sampledLast || !target.spansEntities())) {
             takeRun(call, entity, sampledLast ? 1 : limit);
             window.ready.served(entity);
             return;
@@ -212,35 +221,24 @@ public final class Dispatcher {
                 || (!call.slots.isEmpty()
                         && (call.slots.size() >= limit
                                 || call.bytes + slot.record.size() > sizer.bytes()
-                                || slot.alone
-                                || call.slots.get(0).alone))) {
+                                || slot.needs == Slot.Needs.OWN_CALL
+                                || call.slots.get(0).needs == Slot.Needs.OWN_CALL))) {
             return false;
         }
         call.slots.add(entity.waiting.remove());
         call.bytes += slot.record.size();
-        if (!entity.running) {
-            entity.running = true;
-            call.entities.add(entity);
-        }
+        call.entities.add(entity);
         return true;
     }
 
-    /** Settles the acknowledged events at the start of a call. */
-    public void settle(Call call, List<Outcome> outcomes) {
-        synchronized (window) {
-            for (; call.settled < outcomes.size() && outcomes.get(call.settled).acknowledged(); call.settled++) {
-                window.acknowledge(call.slots.get(call.settled), outcomes.get(call.settled));
+    /** Returns the number of the current attempt at one of a call's events, from 1. */
+    public int attempt(Call call, Event event) {
+        for (Slot slot : call.isRetry() ? call.slots : List.<Slot>of()) {
+            if (slot.record.event().id().equals(event.id())) {
+                return slot.failedAttempts + retryTracker.attempts(slot.record.entityNo()) + 1;
             }
         }
-    }
-
-    /** Settles a call whose transaction has stored these gates. */
-    public void settle(Call call, List<Outcome> outcomes, Map<Long, Long> gates) {
-        synchronized (window) {
-            call.entities.forEach(
-                    entity -> entity.storedVersion = gates.getOrDefault(entity.entityNo, entity.storedVersion));
-            settle(call, outcomes);
-        }
+        return 1;
     }
 
     /** Records that the events of a call could not share a transaction. */
@@ -250,52 +248,56 @@ public final class Dispatcher {
         }
     }
 
-    /** Records the result of a call. */
-    public void complete(Call call, DeliveryResult result) {
+    /**
+     * Records the result of a call. A failure that rolls back settles none of its events.
+     *
+     * @return if the call has applied an event that had failed, the number of that event's earlier retries
+     */
+    public OptionalInt complete(Call call, DeliveryResult result) {
+        Slot first = call.slots.get(0);
+        int retries = first.requeues() + Math.max(0, retryTracker.attempts(first.record.entityNo()) - 1);
         Outcome failure = result.failure();
         // Classifying runs the application's getCause() and getMessage(), so it stays outside the lock.
-        Evidence evidence = failure == null ? Evidence.NONE : evidenceOf(call, failure);
-        call.pauses = FailurePolicy.pausesPartition(failure);
+        boolean pauses = FailurePolicy.pausesPartition(failure);
+        Evidence evidence = failure == null || pauses ? Evidence.NONE : evidenceOf(first, failure);
         synchronized (window) {
             long now = platform.nanoTime();
             if (failure == null || !target.rollsBack()) {
-                settle(call, result.outcomes());
+                window.acknowledge(call, result.outcomes());
             }
-            call.result = result;
-            boolean succeeded = recordSuccesses(call);
-            call.succeeded = succeeded;
+            boolean succeeded = recordSuccesses(call, result.outcomes());
             if (succeeded) {
                 budget.targetSucceeded();
                 seenSuccesses = retryTracker.health().successes();
             }
-            if (failure != null) {
-                call.culprit = findCulprit(call);
-            }
             evidence = failure == null && succeeded ? Evidence.SUCCESS : evidence;
-            if (!call.isRetry() && !call.isSample) {
+            if (call.kind == Call.Kind.OLDEST) {
                 oldestFailures = succeeded ? 0 : oldestFailures + (evidence == Evidence.FAILURE ? 1 : 0);
             }
-            budget.ended(call.turn, call.entities.size(), evidence, window.ready.entities() > 0, call.begun, now);
+            Turn turn = call.isRetry() ? Turn.RETRY : Turn.FIRST_ATTEMPT;
+            budget.ended(turn, call.entities.size(), evidence, window.ready.entities() > 0, call.begun, now);
             retryShare.ended(call, poolLimited, now);
             sizer.record(call.slots.size(), call.settled, result, call.begun, now);
             if (failure == null) {
-                release(call, () -> {});
+                window.release(call);
+                running--;
             } else {
-                pausing += call.pauses ? 1 : 0;
-                failed.add(call);
+                pausing += pauses ? 1 : 0;
+                failed.add(new Call.Failure(call, failure, findCulprit(call, result, pauses), pauses));
             }
+            if (!succeeded || !call.isRetry()) {
+                return OptionalInt.empty();
+            }
+            retryTracker.health().recovered(now);
+            return OptionalInt.of(retries);
         }
     }
 
-    private Evidence evidenceOf(Call call, Outcome failure) {
-        if (FailurePolicy.pausesPartition(failure)) {
-            return Evidence.NONE;
-        }
+    private Evidence evidenceOf(Slot first, Outcome failure) {
         // A parked event that fails as before says nothing about the target.
-        Slot first = call.slots.get(0);
         FailurePolicy policy = retryTracker.policy();
         return policy.isPermanent(failure)
-                        || first.isRequested
+                        || first.isRequested()
                         || (first.isRedelivery() && !policy.isTransient(failure))
                 ? Evidence.REJECTION
                 : Evidence.FAILURE;
@@ -305,11 +307,11 @@ public final class Dispatcher {
      * Returns whether the call proves that the target is up. A skip or an earlier acknowledgement does not, since a
      * projection may return it without contacting the target.
      */
-    private boolean recordSuccesses(Call call) {
+    private boolean recordSuccesses(Call call, List<Outcome> outcomes) {
         boolean succeeded = false;
-        for (int i = 0; i < Math.min(call.settled, call.result.outcomes().size()); i++) {
+        for (int i = 0; i < Math.min(call.settled, outcomes.size()); i++) {
             Slot slot = call.slots.get(i);
-            Outcome outcome = call.result.outcomes().get(i);
+            Outcome outcome = outcomes.get(i);
             if (outcome instanceof Outcome.Done && !Acknowledgements.isEarlier(outcome)) {
                 if (!succeeded) {
                     retryTracker.succeeded(slot.record.entityNo(), call.failureSequence);
@@ -319,7 +321,7 @@ public final class Dispatcher {
             }
             if (call.isRetry()) {
                 retryTracker.drop(slot.record.entityNo());
-                window.entityOf(slot).retry = slot.isRedelivery();
+                window.entityOf(slot).turn = slot.isRedelivery() ? Turn.RETRY : Turn.FIRST_ATTEMPT;
             }
         }
         return succeeded;
@@ -329,25 +331,27 @@ public final class Dispatcher {
      * Returns the slot that has failed, if that is certain and its entity has no earlier event left. Otherwise a
      * suspected slot gets a call of its own.
      */
-    private @Nullable Slot findCulprit(Call call) {
-        int index = call.result.acknowledged();
+    private @Nullable Slot findCulprit(Call call, DeliveryResult result, boolean pauses) {
+        int index = result.acknowledged();
         Slot slot = call.slots.get(index);
-        boolean isKnown = !call.result.failedAsWhole() || call.slots.size() == 1;
+        boolean isKnown = !result.failedAsWhole() || call.slots.size() == 1;
         boolean isFirst = call.slots.subList(Math.min(call.settled, index), index).stream()
                 .noneMatch(earlier -> earlier.record.entityNo() == slot.record.entityNo());
         // A pause is no verdict on the event, so it suffices that the call stopped there.
-        if (call.pauses ? isKnown || index > 0 : isKnown && isFirst) {
+        if (pauses ? isKnown || index > 0 : isKnown && isFirst) {
             return slot;
         }
         if (index > 0) {
-            slot.alone = true;
-            window.entityOf(slot).retry |= isFirst;
+            slot.needs = Slot.Needs.OWN_CALL;
+            if (isFirst) {
+                window.entityOf(slot).turn = Turn.RETRY;
+            }
         }
         return null;
     }
 
     /** Removes and returns a call that has failed, or null. The caller MUST release it. */
-    public @Nullable Call takeFailed() {
+    public Call.@Nullable Failure takeFailed() {
         synchronized (window) {
             return failed.poll();
         }
@@ -358,18 +362,11 @@ public final class Dispatcher {
      *
      * @param then runs before another thread can take them, and must not block
      */
-    public void release(Call call, Runnable then) {
+    public void release(Call.Failure failure, Runnable then) {
         synchronized (window) {
-            for (int i = call.slots.size() - 1; i >= call.settled; i--) {
-                window.entityOf(call.slots.get(i)).waiting.addFirst(call.slots.get(i));
-            }
-            for (EntityQueue entity : call.entities) {
-                entity.running = false;
-                window.schedule(entity);
-                window.removeIfEmpty(entity);
-            }
+            window.release(failure.call());
             running--;
-            pausing -= call.pauses ? 1 : 0;
+            pausing -= failure.pausesPartition() ? 1 : 0;
             then.run();
         }
     }

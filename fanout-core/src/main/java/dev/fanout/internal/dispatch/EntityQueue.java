@@ -1,11 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.dispatch;
 
+import dev.fanout.internal.failure.CallBudget.Turn;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
 /** The events of one entity in the {@link Window}, which guards all fields. It has at most one call at a time. */
 final class EntityQueue {
+
+    enum State {
+        /** No event waits. The entity stays until its settled events are saved. */
+        IDLE,
+        /** Queued for a call. */
+        READY,
+        /** In a call that is not released yet. */
+        RUNNING
+    }
 
     final long entityNo;
     final String tenant;
@@ -27,14 +37,12 @@ final class EntityQueue {
 
     int unsaved;
 
-    /** Whether the next call is a retry or a redelivery. */
-    boolean retry;
+    State state = State.IDLE;
 
-    boolean running;
+    /** The kind of the next call. A redelivery is a retry. */
+    Turn turn = Turn.FIRST_ATTEMPT;
 
-    /** Whether the entity is queued for a call, and its rank there. */
-    boolean queued;
-
+    /** The entity's place among the ready ones. */
     long rank;
 
     EntityQueue(long entityNo, String tenant) {
@@ -43,6 +51,6 @@ final class EntityQueue {
     }
 
     boolean isRequested() {
-        return !waiting.isEmpty() && waiting.element().isRequested;
+        return !waiting.isEmpty() && waiting.element().isRequested();
     }
 }

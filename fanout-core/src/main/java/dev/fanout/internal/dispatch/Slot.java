@@ -15,9 +15,6 @@ public final class Slot {
 
     /** The records that were read together. */
     public static final class Page {
-        /** The page of all events that are redelivered from the parked ones. */
-        public static final Page PARKED = new Page();
-
         private volatile boolean succeeded;
 
         /** Returns whether the handler has applied one of the records. */
@@ -30,47 +27,57 @@ public final class Slot {
         }
     }
 
+    /** Why the event was admitted. */
+    public enum Source {
+        /** Read from the log for its first attempt. */
+        LOG,
+        /** Read from the log again, after its entity has failed. */
+        RETRY,
+        /** Read from the parked events, which it leaves once it is saved. */
+        PARKED,
+        /** Likewise, but it stays parked, because older events are not released yet. */
+        PARKED_BEHIND_OLDER
+    }
+
+    /** Which call the event needs. */
+    enum Needs {
+        /** The slot was created with its disposition. */
+        NO_CALL,
+        ANY_CALL,
+        /** The event may have failed a batch, or has failed its filter. */
+        OWN_CALL
+    }
+
     final LogRecord record;
     final Page page;
-
-    /** Until the slot is settled, the disposition that it gets without a call, or {@code PENDING}. */
-    Disposition disposition;
-
-    /** Whether the slot was created with its disposition, and so has no call. */
-    final boolean isPreset;
 
     /** The failure of the filter or an upcaster, which takes the place of a call. */
     final @Nullable Outcome failure;
 
-    /** Whether the event may have failed a batch, and so needs a call of its own. */
-    boolean alone;
+    Source source;
+    Needs needs;
 
-    /** Whether a parked event stays parked after its delivery, because older ones are not released yet. */
-    boolean staysParked;
+    /** Until the slot is settled, the disposition that it gets without a call, or {@code PENDING}. */
+    Disposition disposition;
 
     /** The position of the oldest record that this one supersedes, or else its own. */
     long order;
 
-    /** Whether an operator has requeued the event, which then precedes the scheduled retries. */
-    boolean isRequested;
-
-    /** Whether the slot was admitted for a retry or a redelivery, and so counts as {@link Window#retryLoad}. */
-    boolean isRetry;
-
-    private int retries;
-    private int failedAttempts;
+    int failedAttempts;
+    private @Nullable Request request;
 
     /** The slots that are settled when this one is acknowledged. */
     private @Nullable List<Slot> dependents;
 
     /** Creates a slot. With the disposition {@code PENDING}, its event is delivered. */
-    public Slot(LogRecord record, Page page, Disposition disposition, @Nullable Outcome failure) {
+    public Slot(LogRecord record, Page page, Source source, Disposition disposition, @Nullable Outcome failure) {
         this.record = record;
         this.page = page;
         this.disposition = disposition;
-        this.isPreset = disposition != Disposition.PENDING;
+        this.source = source;
         this.failure = failure;
-        this.alone = failure != null;
+        this.needs =
+                failure != null ? Needs.OWN_CALL : disposition == Disposition.PENDING ? Needs.ANY_CALL : Needs.NO_CALL;
         this.order = record.position();
     }
 
@@ -88,30 +95,32 @@ public final class Slot {
 
     /** Returns whether the event comes from the parked ones instead of the log. */
     public boolean isRedelivery() {
-        return page == Page.PARKED;
+        return source == Source.PARKED || source == Source.PARKED_BEHIND_OLDER;
     }
 
-    /** Sets how often a parked event's entity was requeued, and how many attempts at the event have failed. */
-    public void setHistory(Request request, int attempts) {
-        this.retries = request.asks();
-        this.isRequested = request.upTo() > 0;
+    /** Returns whether saving the slot parks or releases its event. */
+    boolean changesParking() {
+        return isRedelivery() || disposition == Disposition.PARKED;
+    }
+
+    /** Sets the request that has requeued a parked event, and how many attempts at the event have failed. */
+    public void setHistory(Request requeue, int attempts) {
+        this.request = requeue;
         this.failedAttempts = attempts;
     }
 
+    /** Returns whether an operator has requeued the event, which then precedes the scheduled retries. */
     public boolean isRequested() {
-        return isRequested;
+        return request != null && request.upTo() > 0;
     }
 
-    public int failedAttempts() {
-        return failedAttempts;
-    }
-
-    public int retries() {
-        return retries;
+    /** Returns how often the entity was requeued. */
+    int requeues() {
+        return request == null ? 0 : request.asks();
     }
 
     public void keepParked() {
-        staysParked = true;
+        source = Source.PARKED_BEHIND_OLDER;
     }
 
     /** Makes this slot's acknowledgement settle another slot, and those that depend on that one. */

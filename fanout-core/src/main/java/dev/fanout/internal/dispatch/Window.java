@@ -3,6 +3,8 @@ package dev.fanout.internal.dispatch;
 
 import dev.fanout.Outcome;
 import dev.fanout.internal.delivery.Disposition;
+import dev.fanout.internal.dispatch.EntityQueue.State;
+import dev.fanout.internal.failure.CallBudget.Turn;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Counts;
@@ -79,9 +81,8 @@ public final class Window {
      * Admits records, which must follow the earlier ones of their entities.
      *
      * @param gates the stored gates; may omit those of filtered records
-     * @param retry whether the entities have failed before
      */
-    public synchronized void admit(List<Slot> slots, Map<Long, Gate> gates, boolean retry) {
+    public synchronized void admit(List<Slot> slots, Map<Long, Gate> gates) {
         List<EntityQueue> touched = new ArrayList<>();
         for (Slot slot : slots) {
             LogRecord record = slot.record;
@@ -98,18 +99,21 @@ public final class Window {
             if (slot.disposition == Disposition.PENDING && (isGated || isParked)) {
                 slot.disposition = isGated ? Disposition.GATED : Disposition.PARKED;
             }
-            slot.forEach(one -> enter(entity, one, retry));
+            slot.forEach(one -> enter(entity, one));
             if (entity.waiting.isEmpty() && slot.disposition == Disposition.PENDING) {
-                entity.retry = retry || (entity.running && entity.retry);
+                if (slot.source != Slot.Source.LOG) {
+                    entity.turn = Turn.RETRY;
+                } else if (entity.state != State.RUNNING) {
+                    entity.turn = Turn.FIRST_ATTEMPT;
+                }
                 touched.add(entity);
             }
             enqueue(entity, slot);
         }
-        touched.forEach(this::schedule);
+        touched.forEach(this::queue);
     }
 
-    private void enter(EntityQueue entity, Slot slot, boolean retry) {
-        slot.isRetry = retry;
+    private void enter(EntityQueue entity, Slot slot) {
         if (slot.isRedelivery()) {
             entity.redeliveredVersion =
                     Math.max(entity.redeliveredVersion, slot.record.event().version());
@@ -125,7 +129,7 @@ public final class Window {
         unsettled += change;
         unsettledBytes += (long) change * slot.record.size();
         ready.count(entity.tenant, change);
-        if (slot.isRetry) {
+        if (slot.source != Slot.Source.LOG) {
             retryRecords += change;
             retryBytes += (long) change * slot.record.size();
             retriesByTenant.merge(entity.tenant, change, Integer::sum);
@@ -150,24 +154,17 @@ public final class Window {
         }
     }
 
-    /** Queues an entity for a call, if it has a waiting event and no call. */
-    void schedule(EntityQueue entity) {
-        if (!entity.running) {
-            queue(entity);
-        }
-    }
-
-    /** An entity goes first if its remaining events would otherwise run alone at the end. */
+    /** Queues an idle entity that has a waiting event. It goes first if its remaining events would otherwise run alone at the end. */
     void queue(EntityQueue entity) {
         Slot next = entity.waiting.peek();
-        if (next == null || entity.queued) {
+        if (next == null || entity.state != State.IDLE) {
             return;
         }
-        entity.queued = true;
+        entity.state = State.READY;
         entity.rank = threads == 1
                 ? next.order
                 : Math.min(next.order, highestPosition - (entity.waiting.size() - 1L) * threads);
-        if (entity.retry) {
+        if (entity.turn == Turn.RETRY) {
             retries.add(entity);
         } else {
             ready.add(entity);
@@ -175,21 +172,51 @@ public final class Window {
     }
 
     void unqueue(EntityQueue entity) {
-        if (entity.queued && !retries.remove(entity)) {
-            ready.remove(entity);
+        if (entity.state == State.READY) {
+            entity.state = State.IDLE;
+            if (!retries.remove(entity)) {
+                ready.remove(entity);
+            }
         }
-        entity.queued = false;
+    }
+
+    void start(Call call) {
+        for (EntityQueue entity : call.entities) {
+            unqueue(entity);
+            entity.state = State.RUNNING;
+        }
+    }
+
+    /** Returns a call's unsettled events to their entities, which become ready again. */
+    void release(Call call) {
+        for (int i = call.slots.size() - 1; i >= call.settled; i--) {
+            entityOf(call.slots.get(i)).waiting.addFirst(call.slots.get(i));
+        }
+        for (EntityQueue entity : call.entities) {
+            entity.state = State.IDLE;
+            queue(entity);
+            removeIfEmpty(entity);
+        }
     }
 
     EntityQueue entityOf(Slot slot) {
         return Objects.requireNonNull(entities.get(slot.record.entityNo()));
     }
 
-    /** Settles a slot that was taken for a call, and those that depend on it. */
-    void acknowledge(Slot slot, Outcome outcome) {
-        EntityQueue entity = entityOf(slot);
-        slot.disposition = dispositionOf(outcome);
-        slot.forEach(one -> settle(entity, one));
+    /** Settles the acknowledged events at the start of a call, and those that depend on them. */
+    public synchronized void acknowledge(Call call, List<Outcome> outcomes) {
+        for (; call.settled < outcomes.size() && outcomes.get(call.settled).acknowledged(); call.settled++) {
+            Slot slot = call.slots.get(call.settled);
+            EntityQueue entity = entityOf(slot);
+            slot.disposition = dispositionOf(outcomes.get(call.settled));
+            slot.forEach(one -> settle(entity, one));
+        }
+    }
+
+    /** Settles a call whose transaction has stored these gates. */
+    public synchronized void acknowledge(Call call, List<Outcome> outcomes, Map<Long, Long> gates) {
+        call.entities.forEach(one -> one.storedVersion = gates.getOrDefault(one.entityNo, one.storedVersion));
+        acknowledge(call, outcomes);
     }
 
     private static Disposition dispositionOf(Outcome acknowledgement) {
@@ -202,7 +229,7 @@ public final class Window {
         unsaved.add(slot);
         settledCount++;
         unsavedBytes += slot.record.size();
-        urgent |= slot.isRedelivery() || slot.disposition == Disposition.PARKED;
+        urgent |= slot.changesParking();
     }
 
     /** Parks an entity with its waiting events. Those that are being redelivered are parked already. */
@@ -247,7 +274,7 @@ public final class Window {
 
     /** Drops the parked events of an entity that has no call. */
     public synchronized void withdrawRedelivery(long entityNo) {
-        if (isRedelivering(entityNo) && !Objects.requireNonNull(entities.get(entityNo)).running) {
+        if (isRedelivering(entityNo) && Objects.requireNonNull(entities.get(entityNo)).state != State.RUNNING) {
             evict(entityNo);
         }
     }
@@ -267,8 +294,8 @@ public final class Window {
         return removed;
     }
 
-    void removeIfEmpty(EntityQueue entity) {
-        if (entity.unsettled == 0 && entity.unsaved == 0 && !entity.running) {
+    private void removeIfEmpty(EntityQueue entity) {
+        if (entity.unsettled == 0 && entity.unsaved == 0 && entity.state != State.RUNNING) {
             entities.remove(entity.entityNo);
         }
     }
@@ -348,9 +375,7 @@ public final class Window {
         unsaved.subList(0, content.slots.size()).clear();
         blocked.removeAll(content.parking().blocked());
         unblocked.removeAll(content.parking().freed());
-        urgent = !blocked.isEmpty()
-                || !unblocked.isEmpty()
-                || unsaved.stream().anyMatch(slot -> slot.isRedelivery() || slot.disposition == Disposition.PARKED);
+        urgent = !blocked.isEmpty() || !unblocked.isEmpty() || unsaved.stream().anyMatch(Slot::changesParking);
     }
 
     /** Drops everything. No call may be running. */

@@ -6,6 +6,7 @@ import dev.fanout.Settings;
 import dev.fanout.internal.cursor.Records;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.Disposition;
+import dev.fanout.internal.dispatch.Slot.Source;
 import dev.fanout.internal.failure.CallBudget;
 import dev.fanout.internal.failure.ChildHealth;
 import dev.fanout.internal.failure.FailurePolicy;
@@ -47,11 +48,11 @@ final class DispatchFixture {
         dispatcher = new Dispatcher(
                 window,
                 new Dispatcher.Target(threads, false, transactional, false),
-                new CallSizer(memory, true, now),
+                new CallSizePolicy(memory, true, now),
                 new CallBudget(threads, settings, now),
                 new RetryTracker(new ChildHealth(), settings, backoff, FailurePolicy.of(null, settings)),
-                platform);
-        dispatcher.isolateWhile(() -> isolated);
+                platform,
+                () -> isolated);
     }
 
     static DispatchFixture external(int threads) {
@@ -72,29 +73,28 @@ final class DispatchFixture {
 
     /** Admits events at the next positions of the log. */
     List<LogRecord> admit(String... events) {
-        return admit(false, Disposition.PENDING, events);
+        return admit(Source.LOG, Disposition.PENDING, events);
     }
 
-    private List<LogRecord> admit(boolean retry, Disposition disposition, String... events) {
+    private List<LogRecord> admit(Source source, Disposition disposition, String... events) {
         Slot.Page page = new Slot.Page();
         List<LogRecord> records = Stream.of(events)
                 .map(event -> Records.record(logEnd++, entity(event), Long.parseLong(event.substring(1))))
                 .toList();
         window.admit(
                 records.stream()
-                        .map(record -> new Slot(record, page, disposition, null))
+                        .map(record -> new Slot(record, page, source, disposition, null))
                         .toList(),
-                gates,
-                retry);
+                gates);
         return records;
     }
 
     void admitFiltered(String... events) {
-        admit(false, Disposition.FILTERED, events);
+        admit(Source.LOG, Disposition.FILTERED, events);
     }
 
     void admitRetries(String... events) {
-        admit(true, Disposition.PENDING, events);
+        admit(Source.RETRY, Disposition.PENDING, events);
     }
 
     /** Takes a call for a handler of single events, or returns null. */

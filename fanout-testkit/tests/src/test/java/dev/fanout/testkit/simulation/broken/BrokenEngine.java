@@ -291,7 +291,7 @@ enum BrokenEngine {
 
     FAILED_BATCH_NOT_SPLIT(
             "a batch that has failed as a whole is repeated at its size, so that no event is blamed",
-            "dev.fanout.internal.dispatch.CallSizer",
+            "dev.fanout.internal.dispatch.CallSizePolicy",
             "undone ? 1 : events / 2",
             "undone ? events : events / 2",
             "BOUNDED_FATE"),

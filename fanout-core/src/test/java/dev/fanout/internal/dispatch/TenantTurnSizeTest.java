@@ -2,13 +2,12 @@
 package dev.fanout.internal.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-class ProjectionCallSizerTest {
+class TenantTurnSizeTest {
 
-    private final ProjectionCallSizer projectionCallSizer = new ProjectionCallSizer();
+    private final TenantTurnSize projectionCallSizer = new TenantTurnSize();
 
     @Test
     void calls_shrink_when_a_handler_turns_slow_and_runs_out_of_time() {

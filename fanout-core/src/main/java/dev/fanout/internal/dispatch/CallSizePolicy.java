@@ -14,12 +14,12 @@ import java.time.Duration;
  * <ul>
  *   <li>A handler of single events is stopped by time, so it may get a whole batch.
  *   <li>A handler of batches cannot be stopped, so {@link BatchSizer} predicts its speed.
- *   <li>A slow handler that tenants share gets small calls ({@link ProjectionCallSizer}), so that they can take turns.
+ *   <li>A slow handler that tenants share gets small calls ({@link TenantTurnSize}), so that they can take turns.
  *   <li>A failure halves the size. If the failure has undone other events too, calls get one event for twice the wasted
  *       time, which finds the culprit. The size then grows fourfold with each success.
  * </ul>
  */
-public final class CallSizer {
+public final class CallSizePolicy {
 
     private static final int FIRST_CALL = 8;
     private static final int FIRST_CALL_OF_ENGINE = 512;
@@ -29,13 +29,13 @@ public final class CallSizer {
 
     private final MemoryBudget memoryBudget;
     private final BatchSizer batches;
-    private final ProjectionCallSizer shared = new ProjectionCallSizer();
+    private final TenantTurnSize shared = new TenantTurnSize();
     private int afterFailure = Integer.MAX_VALUE;
     private long singlyUntil;
     private volatile long nanosPerEvent;
 
     /** Creates a sizer. Application code of unknown speed {@code startsSlowly}. */
-    public CallSizer(MemoryBudget memoryBudget, boolean startsSlowly, long now) {
+    public CallSizePolicy(MemoryBudget memoryBudget, boolean startsSlowly, long now) {
         this.memoryBudget = memoryBudget;
         this.batches = new BatchSizer(memoryBudget, startsSlowly ? FIRST_CALL : FIRST_CALL_OF_ENGINE, 8);
         this.singlyUntil = now;

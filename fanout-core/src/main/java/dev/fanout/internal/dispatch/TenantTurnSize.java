@@ -12,7 +12,7 @@ import java.time.Duration;
  * therefore at most doubles per measurement. The sizer also MUST keep probing, with one event when calls are large and
  * with two when they are single; otherwise one outlier would determine all later sizes.
  */
-final class ProjectionCallSizer {
+final class TenantTurnSize {
 
     /** A call shorter than this causes no noticeable delay. */
     private static final long NEGLIGIBLE_NANOS = Duration.ofNanos(100_000).toNanos();
