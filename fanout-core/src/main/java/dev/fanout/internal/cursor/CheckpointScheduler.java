@@ -70,17 +70,12 @@ final class CheckpointScheduler {
                 awaited = true;
             }
         }
-        return !isDue();
+        return nextStep().nanos() != 0;
     }
 
     /** Returns whether a checkpoint is deferred. Any thread may call this. */
     boolean isDeferring() {
         return deadline != null;
-    }
-
-    /** Returns whether a checkpoint is deferred and must be written now. */
-    boolean isDue() {
-        return nextStep().nanos() == 0;
     }
 
     /** Returns when the deferred checkpoint is due, if there is one. */

@@ -8,10 +8,7 @@ import dev.fanout.internal.failure.ChildHealth;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.topology.RejectionGuard;
 import dev.fanout.internal.upcast.Upcasters;
-import dev.fanout.spi.Cursors.Forward;
-import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.internal.engine.PeriodicWork;
-import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param intercepted holds the projection to call: the declared one, wrapped in any interceptors
  * @param interceptedForHistory like {@code intercepted}, for events that are read from the history
  * @param deliveryContext sets the application's context around the projection; null if it has none
+ * @param serial whether its transactions run one at a time across all partitions and processes
  */
 public record ChildRuntime<T>(
         ChildSpec<T> spec,
@@ -44,7 +42,8 @@ public record ChildRuntime<T>(
         ChildSpec<T> intercepted,
         ChildSpec<T> interceptedForHistory,
         @Nullable DeliveryContext deliveryContext,
-        PeriodicWork periodicWork) {
+        PeriodicWork periodicWork,
+        boolean serial) {
 
     /**
      * Returns the runtime for a backfill. It also applies the parents' filters, which history events have not passed.
@@ -72,23 +71,7 @@ public record ChildRuntime<T>(
                 projection,
                 projection,
                 deliveryContext,
-                periodicWork);
-    }
-
-    boolean latestOnly() {
-        return spec.isLatestOnly();
-    }
-
-    List<Forward> forwarded(List<LogRecord> records) {
-        ForwardingTarget known = forwardingTarget;
-        return known == null
-                ? List.of()
-                : records.stream()
-                        .map(record -> new Forward(
-                                record.position(),
-                                record.entityNo(),
-                                record.event().version(),
-                                known.route().apply(record.event())))
-                        .toList();
+                periodicWork,
+                serial);
     }
 }

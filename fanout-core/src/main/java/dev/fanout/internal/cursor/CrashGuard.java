@@ -3,14 +3,15 @@ package dev.fanout.internal.cursor;
 
 import dev.fanout.Outcome;
 import dev.fanout.internal.delivery.DeliveryResult;
+import dev.fanout.internal.delivery.OwnedPartition;
 import dev.fanout.internal.delivery.TimeSlice;
 import dev.fanout.internal.dispatch.Call;
 import dev.fanout.internal.dispatch.Slot;
+import dev.fanout.internal.dispatch.Window;
 import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.CrashNotes;
 import java.time.Duration;
 import java.util.Arrays;
@@ -53,7 +54,10 @@ final class CrashGuard {
     private static final int BATCH_SPEEDUP = 15;
 
     private final Lease lease;
-    private final PartitionDelivery<?> delivery;
+    private final OwnedPartition partition;
+    private final Window window;
+    private final int threads;
+    private final Duration timeout;
     private final @Nullable CrashNotes notes;
     private final AtomicReference<@Nullable Deadline> nodeSuspect;
     private final Deadline lastCallDelay;
@@ -71,16 +75,21 @@ final class CrashGuard {
     private long nanos;
     private boolean culpritParked;
 
-    CrashGuard(Lease lease, PartitionDelivery<?> delivery, CursorContext context) {
-        Store<?> store = delivery.store.store();
-        this.lease = lease;
-        this.delivery = delivery;
-        this.notes = store == null || !delivery.isProjection
-                ? null
-                : store.extension(CrashNotes.class).orElse(null);
-        this.nodeSuspect = context.runningSuspect();
+    CrashGuard(
+            OwnedPartition partition,
+            CommitMode mode,
+            Window window,
+            Duration timeout,
+            AtomicReference<@Nullable Deadline> nodeSuspect) {
+        this.lease = partition.lease();
+        this.partition = partition;
+        this.window = window;
+        this.threads = mode.target().threads();
+        this.timeout = timeout;
+        this.notes = mode.callsProjection() ? partition.extension(CrashNotes.class) : null;
+        this.nodeSuspect = nodeSuspect;
         this.lastCallDelay =
-                new Deadline(now(), context.settings().leaseLength().multipliedBy(2));
+                new Deadline(now(), partition.settings().leaseLength().multipliedBy(2));
     }
 
     /** Reads the lease's record, once. MUST precede the first call. */
@@ -122,9 +131,7 @@ final class CrashGuard {
     boolean isIsolated() {
         return deaths >= CrashNotes.DEATHS_TO_ISOLATE
                 || (!crashes.isEmpty()
-                        && crashes.keySet().stream()
-                                .map(CrashGuard::entityOf)
-                                .anyMatch(delivery.window::isRedelivering));
+                        && crashes.keySet().stream().map(CrashGuard::entityOf).anyMatch(window::isRedelivering));
     }
 
     /** Returns the nanoseconds until a postponed call may be taken again. */
@@ -145,11 +152,11 @@ final class CrashGuard {
     }
 
     private boolean isBeyondSuspects() {
-        int slices = MARGIN * delivery.threads;
+        int slices = MARGIN * threads;
         return calls >= slices
                 && (culpritParked
                         || nanos >= slices * TimeSlice.LENGTH
-                        || events >= (long) MARGIN * delivery.settings.slabRecords());
+                        || events >= (long) MARGIN * partition.settings().slabRecords());
     }
 
     /**
@@ -174,7 +181,7 @@ final class CrashGuard {
                     + "; look for an OutOfMemoryError or an exit in the handler before you requeue it";
             return new DeliveryResult(List.of(Outcome.park(cause)), false);
         }
-        Deadline turn = new Deadline(now(), delivery.timeout);
+        Deadline turn = new Deadline(now(), timeout);
         boolean isEarly = before == CRASHES_TO_PARK - 1 && !slot.isRequested() && !lastCallDelay.isExpired(now());
         if (isEarly || (before > 0 && !tryTake(turn))) {
             delay = isEarly ? lastCallDelay : new Deadline(now(), POLL);
@@ -184,7 +191,7 @@ final class CrashGuard {
         try {
             store.openNote(lease, event);
             openNotes.put(event, Thread.currentThread());
-            DeliveryResult result = delivery.slice.mayStart() ? counted.call() : DeliveryResult.NOT_CALLED;
+            DeliveryResult result = partition.mayCall() ? counted.call() : DeliveryResult.NOT_CALLED;
             if (!result.outcomes().isEmpty()) {
                 crashes.remove(event);
             }
@@ -250,7 +257,7 @@ final class CrashGuard {
     /** The key is a stored format. A latest-only child may get another version after each death. */
     private String keyOf(LogRecord record) {
         return record.entityNo() + ":"
-                + (delivery.childRuntime.latestOnly() ? 0 : record.event().version());
+                + (window.isLatestOnly() ? 0 : record.event().version());
     }
 
     private static long entityOf(String key) {
@@ -258,6 +265,6 @@ final class CrashGuard {
     }
 
     private long now() {
-        return delivery.platform.nanoTime();
+        return partition.now();
     }
 }

@@ -2,11 +2,14 @@
 package dev.fanout.internal.cursor;
 
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.delivery.BatchDelivery.Commit;
+import dev.fanout.internal.delivery.BatchDelivery.CommitBuilder;
 import dev.fanout.internal.delivery.CursorState;
+import dev.fanout.internal.delivery.OwnedPartition;
 import dev.fanout.internal.delivery.TimeSlice;
+import dev.fanout.internal.dispatch.Call;
 import dev.fanout.internal.dispatch.CheckpointContent;
 import dev.fanout.internal.dispatch.Window;
-import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.PartitionReader;
 import dev.fanout.internal.runtime.BackgroundCall;
 import dev.fanout.internal.runtime.NextStep;
@@ -21,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a cursor's checkpoints, in order and one at a time. Most are written as soon as the {@link Window} has settled
- * something. A projection whose calls contain no checkpoint saves time in two ways, unless it parks or loses a record:
+ * something. A {@link CommitMode} that defers checkpoints saves time in two ways, unless it parks or loses a record:
  *
  * <ul>
  *   <li>While more calls are ready or traffic is sustained, checkpoints are written by time ({@link CheckpointScheduler}).
@@ -29,10 +32,8 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>The worker MUST {@link #flush} before it reloads its state or releases its lease.
- *
- * @param <T> the transaction handle of the store
  */
-final class CursorCheckpointer<T> {
+final class CursorCheckpointer {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(CursorWorker.class);
 
@@ -51,12 +52,14 @@ final class CursorCheckpointer<T> {
 
     private record BackgroundWrite(CheckpointContent content, BackgroundCall<Advance> call) {}
 
-    private final PartitionDelivery<T> delivery;
+    private final OwnedPartition partition;
+    private final CommitMode mode;
     private final Window window;
-    private final CursorState<T> cursorState;
-    private final CheckpointScheduler scheduler;
-    private final LogCache logCache;
+    private final CursorState cursor;
     private final PartitionReader log;
+    private final CheckpointScheduler scheduler;
+    private final CursorReporter reporter;
+    private final Runnable beforeCheckpoint;
     private final Runnable invalidate;
     private final List<Runnable> afterParking = new ArrayList<>();
     private @Nullable BackgroundWrite background;
@@ -64,23 +67,25 @@ final class CursorCheckpointer<T> {
     private long urgentFrom;
     private boolean abandoned;
 
-    /**
-     * Creates the checkpointer of one partition.
-     *
-     * @param invalidate makes the worker reload its state before it starts another call
-     */
+    /** Running {@code invalidate} makes the worker reload its state before it starts another call. */
     CursorCheckpointer(
-            PartitionDelivery<T> delivery,
-            CheckpointScheduler scheduler,
-            LogCache logCache,
+            OwnedPartition partition,
+            CommitMode mode,
+            Window window,
+            CursorState cursor,
             PartitionReader log,
+            CheckpointScheduler scheduler,
+            CursorReporter reporter,
+            Runnable beforeCheckpoint,
             Runnable invalidate) {
-        this.delivery = delivery;
-        this.window = delivery.window;
-        this.cursorState = delivery.cursorState;
-        this.scheduler = scheduler;
-        this.logCache = logCache;
+        this.partition = partition;
+        this.mode = mode;
+        this.window = window;
+        this.cursor = cursor;
         this.log = log;
+        this.scheduler = scheduler;
+        this.reporter = reporter;
+        this.beforeCheckpoint = beforeCheckpoint;
         this.invalidate = invalidate;
     }
 
@@ -93,25 +98,20 @@ final class CursorCheckpointer<T> {
         if (write != null && !hasNews && timing != Timing.NOW && !write.call().isDone() && !window.isUrgent()) {
             return;
         }
-        long now = delivery.platform.nanoTime();
+        long now = partition.now();
         urgentFrom = window.isUrgent() ? urgentFrom : now;
-        boolean mayBatch = timing == Timing.DEFERRED && delivery.threads == 1 && now - urgentFrom < MAX_URGENT_DELAY;
-        boolean deferrable = joinBackground()
-                && timing != Timing.NOW
-                && (delivery.childRuntime.spec().projection() != null || delivery.commitsGates)
-                && !scheduler.interval().isZero()
-                && !log.source().needsVerification()
-                && (!window.isUrgent() || (mayBatch && delivery.slice.mayStart()));
-        if (!window.needsCheckpoint() || (deferrable && window.isUrgent())) {
+        boolean mayDefer = joinBackground() && timing != Timing.NOW && defersCheckpoints();
+        boolean awaitsNextCall = mayDefer && timing == Timing.DEFERRED && now - urgentFrom < MAX_URGENT_DELAY;
+        if (!window.needsCheckpoint() || (awaitsNextCall && delaysParking() && partition.mayCall())) {
             return;
         }
-        if (!deferrable) {
+        if (!mayDefer || window.isUrgent()) {
             scheduler.reset();
             flush();
         } else if (timing == Timing.BACKGROUND) {
             scheduler.clear();
             CheckpointContent content = checkpointContent();
-            background = new BackgroundWrite(content, BackgroundCall.start(delivery.platform, () -> write(content)));
+            background = new BackgroundWrite(content, BackgroundCall.start(partition.platform(), () -> write(content)));
         } else {
             boolean sustained =
                     (hasNews && timing == Timing.DEFERRABLE) ? scheduler.recordBatch() : scheduler.isDeferring();
@@ -119,6 +119,17 @@ final class CursorCheckpointer<T> {
                 flush();
             }
         }
+    }
+
+    private boolean defersCheckpoints() {
+        return mode.defersCheckpoints()
+                && !scheduler.interval().isZero()
+                && !log.source().needsVerification();
+    }
+
+    /** Returns whether an urgent checkpoint may be waiting for the worker's next call. */
+    boolean delaysParking() {
+        return !mode.target().isConcurrent() && window.isUrgent();
     }
 
     /** Returns once everything that is settled is stored. If the write fails, the worker reloads its state. */
@@ -164,44 +175,60 @@ final class CursorCheckpointer<T> {
     }
 
     private CheckpointContent checkpointContent() {
-        CheckpointContent content =
-                window.checkpointContent(cursorState.cursor().position(), List.of(), List.of());
+        CheckpointContent content = window.checkpointContent(cursor.cursor().position(), List.of(), List.of());
         // MUST follow: a call that ends in between would be stored without its findings.
-        delivery.batchDelivery.beforeCheckpoint();
+        beforeCheckpoint.run();
         return content;
     }
 
     private Advance write(CheckpointContent content) {
         List<LogRecord> ends = content.pageEnds();
-        Advance checkpoint = build(content, findUndone(ends).or(() -> last(ends)));
-        cursorState.writeWithoutCaching(checkpoint);
+        Advance checkpoint =
+                mode.checkpoint(content, cursor, log.findUndone(ends).or(() -> last(ends)));
+        cursor.writeWithoutCaching(checkpoint);
         report(content, checkpoint);
         return checkpoint;
     }
 
-    /** Builds a checkpoint without a query. */
-    Advance build(CheckpointContent content, Optional<LogRecord> toVerify) {
-        return delivery.commitsGates
-                ? content.toConfirmingAdvance(cursorState, toVerify)
-                : content.toAdvance(cursorState, delivery.childRuntime.forwarded(content.acknowledged()), toVerify);
+    /** Prepares what a call's own transaction stores. Runs on the call's thread. */
+    CommitBuilder prepareCommit(Call call) {
+        return mode.prepareCommit(call, this);
     }
 
-    /** Records a checkpoint that a delivery has committed in its own transaction. */
-    void committed(CheckpointContent content, Advance checkpoint) {
-        saved(content, checkpoint);
-        report(content, checkpoint);
+    /** Prepares a checkpoint of the call's events and of everything that is settled. */
+    CommitBuilder prepareCheckpoint(Call call) {
+        Optional<LogRecord> undone = log.findUndone(window.pageEnds(call.slots()));
+        return outcomes -> {
+            CheckpointContent content = window.checkpointContent(cursor.cursor().position(), call.slots(), outcomes);
+            return new Commit(mode.checkpoint(content, cursor, undone.or(() -> last(content.pageEnds()))), stored -> {
+                window.acknowledge(call, outcomes);
+                saved(content, stored);
+                report(content, stored);
+            });
+        };
+    }
+
+    /** Prepares a commit of only the gate of the call's entity. Thread-safe. */
+    CommitBuilder prepareGate(Call call) {
+        List<LogRecord> ends = window.pageEnds(call.slots());
+        Optional<LogRecord> toVerify = log.findUndone(ends).or(() -> last(ends));
+        return outcomes -> {
+            LogRecord newest = outcomes.isEmpty()
+                    ? null
+                    : call.slots().get(outcomes.size() - 1).record();
+            Advance gate =
+                    cursor.gateCommit(newest, window.gateBefore(call.slots().get(0)), toVerify);
+            return new Commit(gate, stored -> window.acknowledge(call, outcomes, stored.gates()));
+        };
     }
 
     private void report(CheckpointContent content, Advance checkpoint) {
-        ForwardingTarget stream = delivery.childRuntime.forwardingTarget();
-        if (stream != null && !checkpoint.forwarded().isEmpty()) {
-            stream.written().run();
-        }
-        delivery.reporter.checkpointed(checkpoint, content.acknowledged());
+        mode.afterCheckpoint(checkpoint);
+        reporter.checkpointed(checkpoint, content.acknowledged());
     }
 
     private void saved(CheckpointContent content, Advance checkpoint) {
-        cursorState.written(checkpoint, content.gates());
+        cursor.written(checkpoint, content.gates());
         window.saved(content);
         if (!content.parking().blocked().isEmpty()) {
             List<Runnable> actions = List.copyOf(afterParking);
@@ -215,18 +242,22 @@ final class CursorCheckpointer<T> {
         afterParking.add(action);
     }
 
-    /** Writes nothing more until {@link #discard}, because the store has contradicted the cached state. */
-    void abandon() {
-        abandoned = true;
+    /** Reads the stored cursor, if a crash could go unnoticed. If it differs, writes nothing more until {@link #reset}. */
+    void verifyCursor() {
+        if (log.source().needsVerification() && !cursor.reloadAndCompare()) {
+            abandoned = true;
+            invalidate.run();
+        }
     }
 
     /** Forgets what is not stored, because the worker reloads its state. */
-    void discard() {
+    void reset() {
         joinBackground();
         scheduler.clear();
         scheduler.reset();
         afterParking.clear();
         abandoned = false;
+        cursor.invalidate();
     }
 
     /** Returns when a deferred checkpoint is due, or when to check a background write. A signal would end a linger. */
@@ -234,26 +265,7 @@ final class CursorCheckpointer<T> {
         return background == null ? scheduler.nextStep() : NextStep.idleFor(scheduler.interval());
     }
 
-    static Optional<LogRecord> last(List<LogRecord> pageEnds) {
+    private static Optional<LogRecord> last(List<LogRecord> pageEnds) {
         return pageEnds.isEmpty() ? Optional.empty() : Optional.of(pageEnds.get(pageEnds.size() - 1));
-    }
-
-    /**
-     * Finds the end of an earlier page that the log no longer holds. The store verifies only one record. If a server crash
-     * undid a publication between two reads, the last record is valid, but undelivered events may hold the positions of
-     * the earlier page.
-     */
-    Optional<LogRecord> findUndone(List<LogRecord> pageEnds) {
-        if (pageEnds.size() < 2 || log.source().needsVerification() || logCache.isOneRun(log.partition(), pageEnds)) {
-            return Optional.empty();
-        }
-        List<LogRecord> earlier = pageEnds.subList(0, pageEnds.size() - 1);
-        if (delivery.store
-                .logProbes()
-                .filter(probes -> probes.containsAll(log.partition(), earlier))
-                .isPresent()) {
-            return Optional.empty();
-        }
-        return earlier.stream().filter(log::isUndone).findFirst();
     }
 }

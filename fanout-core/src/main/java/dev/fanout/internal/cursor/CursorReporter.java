@@ -18,20 +18,18 @@ import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Distances.Failed;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.FailureFacts.FailedEvent;
 import dev.fanout.spi.internal.FailureFacts.Failure;
 import dev.fanout.spi.internal.FailureFacts.Kind;
-import dev.fanout.spi.internal.ScheduledRetries;
-import dev.fanout.spi.internal.engine.SerialProjection;
 import dev.fanout.spi.internal.engine.SharedTransaction;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the delivery results of one partition of a child to the listener, the logger, threads in {@code awaitApplied}
- * and {@link PartitionFailureBuffer}.
+ * Reports the delivery results of one partition of a child to the listener, the logger, the retry scheduler,
+ * threads in {@code awaitApplied} and {@link PartitionFailureBuffer}.
  */
 public final class CursorReporter implements HangListener {
 
@@ -42,23 +40,29 @@ public final class CursorReporter implements HangListener {
     private final int partition;
     private final CursorContext node;
     private final FanoutListener listener;
-    private final FailurePolicy policy;
+    private final LongSupplier position;
 
     private HandlerTimes.@Nullable Meter meter;
     private int failures;
 
-    /** Creates a reporter. Without a {@code spec}, it measures no calls. */
-    public CursorReporter(Attachment attachment, int partition, @Nullable ChildSpec<?> spec, CursorContext node) {
+    /** Creates a reporter. It measures the calls of {@code timed}, if that is given. */
+    public CursorReporter(
+            Attachment attachment,
+            int partition,
+            @Nullable ChildRuntime<?> timed,
+            CursorContext node,
+            LongSupplier position) {
         this.attachment = attachment;
         this.child = attachment.child();
         this.partition = partition;
         this.node = node;
         this.listener = node.listener();
-        this.policy = FailurePolicy.of(spec, node.settings());
-        if (spec != null && (spec.projection() != null || spec.transactional() != null)) {
+        this.position = position;
+        if (timed != null) {
+            ChildSpec<?> spec = timed.spec();
             HandlerTimes.Kind kind =
                     spec.projection() != null ? HandlerTimes.Kind.PLAIN : HandlerTimes.Kind.TRANSACTIONAL;
-            kind = SerialProjection.isDeclaredBy(spec) ? HandlerTimes.Kind.SERIAL : kind;
+            kind = timed.serial() ? HandlerTimes.Kind.SERIAL : kind;
             meter = node.handlerTimes().meter(new HandlerTimes.Source(child, kind, partition, spec.concurrency()));
         }
     }
@@ -72,6 +76,10 @@ public final class CursorReporter implements HangListener {
     private static FailedEvent describe(Event event, Duration pause, boolean suspect) {
         Duration retryIn = Duration.ofNanos(AsyncCalls.nanos(pause));
         return new FailedEvent(event.entity(), event.type(), event.version(), retryIn, suspect);
+    }
+
+    private static String name(@Nullable Event event) {
+        return event == null ? "" : " entity=" + event.entity() + " version=" + event.version();
     }
 
     /** Reports a committed checkpoint. */
@@ -88,36 +96,26 @@ public final class CursorReporter implements HangListener {
         }
     }
 
-    /** Reports a failed attempt that is retried after {@code pause}. Tolerates a cause whose message throws. */
-    void failed(Outcome failedOutcome, @Nullable LogRecord record, long position, Duration pause) {
-        failed(failedOutcome, record, position, pause, false);
-    }
-
-    /** Also takes whether the record's entity is the only one of the partition that fails. */
-    void failed(Outcome failedOutcome, @Nullable LogRecord record, long position, Duration pause, boolean alone) {
+    /**
+     * Reports a failed attempt that is retried after {@code pause}. Tolerates a cause whose message throws.
+     *
+     * @param alone whether the record's entity is the only one of the partition that fails
+     */
+    void failed(Outcome failedOutcome, String explanation, @Nullable LogRecord record, Duration pause, boolean alone) {
         failures++;
         Throwable cause = failedOutcome instanceof Outcome.Failed thrown ? thrown.cause() : null;
         boolean suspect = alone && cause != null && FailureKind.of(cause) != FailureKind.LIKELY_OUTAGE;
-        store(
-                policy.explain(failedOutcome),
-                FailurePolicy.kindOf(failedOutcome),
-                record == null
-                        ? null
-                        : describe(
-                                record.event(),
-                                pause,
-                                suspect && !record.event().erased()));
+        Event event = record == null ? null : record.event();
+        FailedEvent described = event == null ? null : describe(event, pause, suspect && !event.erased());
+        store(explanation, FailurePolicy.kindOf(failedOutcome), described);
         if (failures == 1) {
             warnThrottled(
                     "failed a delivery",
                     "child={} partition={} position={}{} delivery failed and will be tried again: {}",
                     child,
                     partition,
-                    position,
-                    record == null
-                            ? ""
-                            : " entity=" + record.event().entity() + " version="
-                                    + record.event().version(),
+                    position.getAsLong(),
+                    name(event),
                     FailurePolicy.summarize(failedOutcome),
                     cause);
         }
@@ -155,7 +153,7 @@ public final class CursorReporter implements HangListener {
                 child,
                 partition,
                 elapsed,
-                event == null ? "" : " entity=" + event.entity() + " version=" + event.version());
+                name(event));
         store(
                 "a call was interrupted and does not return; it has run for " + elapsed,
                 Kind.HANGING,
@@ -181,12 +179,12 @@ public final class CursorReporter implements HangListener {
     }
 
     /** Reports that a batch was too large to read. */
-    void unreadable(long position, int records, Throwable cause) {
+    void unreadable(int records, Throwable cause) {
         LOG.warn(
                 "child={} partition={} position={}: a batch can't be read, retrying with records={}",
                 child,
                 partition,
-                position,
+                position.getAsLong(),
                 records,
                 cause);
     }
@@ -231,30 +229,17 @@ public final class CursorReporter implements HangListener {
         node.waiterRegistry().parked(child, record.event().entity());
     }
 
-    /** Reports a parked entity that no automatic retry will requeue. Only the store knows that after a redelivery. */
-    void gaveUpUnlessRetried(Store<?> store, LogRecord record, Outcome failure, boolean redelivery) {
-        if (policy.isPermanent(failure) || !isRetried(store, record, failure, redelivery)) {
-            listener.gaveUp(child, null, record.event(), failure);
-        }
+    /** Reports a parked entity that no automatic retry will requeue. */
+    void gaveUp(Event event, Outcome failure) {
+        listener.gaveUp(child, null, event, failure);
     }
 
-    private boolean isRetried(Store<?> store, LogRecord record, Outcome failure, boolean redelivery) {
-        ScheduledRetries retries = store.extension(ScheduledRetries.class).orElse(null);
-        if (retries == null || !policy.retriesTransient()) {
-            return retries != null && !policy.schedule().isEmpty();
-        }
-        if (!redelivery) {
-            return policy.isRetriedAutomatically(failure);
-        }
-        try {
-            return retries.isWaiting(attachment, record.entityNo(), FailurePolicy.TRANSIENT_SCHEDULE.size());
-        } catch (RuntimeException unavailable) {
-            LOG.warn(
-                    "child={} cannot read whether the retries of {} have ended, so gaveUp is not called",
-                    child,
-                    record.event().entity(),
-                    unavailable);
-            return true;
-        }
+    /** Reports a parked entity that needs an automatic retry. */
+    void retryNeeded(long callBegun) {
+        node.retryScheduler().parked(attachment, callBegun);
+    }
+
+    void retrySucceeded(int earlierRetries) {
+        node.retryScheduler().recovered(attachment, earlierRetries);
     }
 }

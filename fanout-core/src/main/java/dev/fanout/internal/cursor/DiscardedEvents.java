@@ -2,21 +2,17 @@
 package dev.fanout.internal.cursor;
 
 import dev.fanout.internal.delivery.CursorState;
+import dev.fanout.internal.delivery.OwnedPartition;
 import dev.fanout.internal.dispatch.Window;
-import dev.fanout.internal.log.CursorStoreAccess;
-import dev.fanout.internal.log.RecordSourceKind;
 import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Lease;
 import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Parked;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.EventDiscards;
 import dev.fanout.spi.internal.EventDiscards.Discard;
 import dev.fanout.spi.internal.FailureFacts;
 import java.util.HashSet;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -32,31 +28,24 @@ final class DiscardedEvents {
 
     private record Key(long entityNo, long version) {}
 
-    private final Lease lease;
-    private final Attachment attachment;
-    private final CursorState<?> cursorState;
+    private final OwnedPartition partition;
+    private final CursorState cursor;
     private final Window window;
-    private final Parked parked;
-    private final @Nullable Store<?> whole;
+    private final PendingRetries retries;
+    private final Attachment attachment;
     private final @Nullable EventDiscards store;
     private final Set<Key> accepted = new HashSet<>();
 
     /** Initially true, because an earlier owner may have accepted a request. */
     private final AtomicBoolean requested = new AtomicBoolean(true);
 
-    DiscardedEvents(
-            Lease lease,
-            Attachment attachment,
-            CursorStoreAccess<?> access,
-            CursorState<?> cursorState,
-            Window window) {
-        this.lease = lease;
-        this.attachment = attachment;
-        this.cursorState = cursorState;
+    DiscardedEvents(OwnedPartition partition, CursorState cursor, Window window, PendingRetries retries) {
+        this.partition = partition;
+        this.cursor = cursor;
         this.window = window;
-        this.parked = access.parked();
-        this.whole = access.source() == RecordSourceKind.HISTORY ? null : access.store();
-        this.store = whole == null ? null : whole.extension(EventDiscards.class).orElse(null);
+        this.retries = retries;
+        this.attachment = partition.attachment();
+        this.store = partition.readsHistory() ? null : partition.extension(EventDiscards.class);
     }
 
     /** Records that the store may hold a new request. */
@@ -70,17 +59,18 @@ final class DiscardedEvents {
     }
 
     /** Reads and answers the requests, if there may be any. MUST precede every admission. */
-    void answer(CursorFailures failures, ParkedRedelivery redelivery) {
+    void answer(Runnable onRequeue) {
         if (store == null || !requested.getAndSet(false)) {
             return;
         }
         try {
             for (Discard discard : store.discards(attachment)) {
                 if (discard.accepted()
-                        || (discard.partition() == cursorState.partition()
-                                && accepts(store, discard, failures, redelivery))) {
+                        || (discard.partition() == cursor.partition() && accepts(store, discard, onRequeue))) {
                     accepted.add(new Key(discard.entityNo(), discard.version()));
-                    failures.endRetries(discard.entityNo(), discard.version());
+                    if (retries.contains(discard.entityNo(), discard.version())) {
+                        retries.end(discard.entityNo());
+                    }
                 }
             }
         } catch (RuntimeException | Error failure) {
@@ -89,31 +79,31 @@ final class DiscardedEvents {
         }
     }
 
-    private boolean accepts(
-            EventDiscards discards, Discard discard, CursorFailures failures, ParkedRedelivery redelivery) {
-        Gate gate = cursorState.gate(discard.entityNo());
+    private boolean accepts(EventDiscards discards, Discard discard, Runnable onRequeue) {
+        Gate gate = cursor.gate(discard.entityNo());
         boolean isApplied = gate.version() >= discard.version();
         if (!isApplied && window.contains(discard.entityNo())) {
             request();
             return false;
         }
+        Store<?> whole = Objects.requireNonNull(partition.store().store());
         boolean fails = gate.parked()
-                ? parked.find(attachment, discard.entity())
+                ? whole.parked()
+                        .find(attachment, discard.entity())
                         .filter(entity -> entity.version() == discard.version())
                         .isPresent()
-                : failures.isRetrying(discard.entityNo(), discard.version());
+                : retries.contains(discard.entityNo(), discard.version());
         // A call of an earlier owner may have hung.
-        fails = fails
-                || FailureFacts.hung(Objects.requireNonNull(whole), attachment, discard.entity(), discard.version());
+        fails = fails || FailureFacts.hung(whole, attachment, discard.entity(), discard.version());
         if (isApplied || !fails) {
             discards.remove(attachment, discard);
             return false;
         }
         if (gate.parked()) {
             // Stored first, so that a crash cannot leave the entity parked behind an event that is given up.
-            parked.request(attachment, Optional.of(discard.entity()), Parked.Wish.REQUEUE);
-            redelivery.request();
+            partition.requeue(discard.entity());
+            onRequeue.run();
         }
-        return discards.accept(lease, attachment, discard);
+        return discards.accept(partition.lease(), attachment, discard);
     }
 }

@@ -3,6 +3,9 @@ package dev.fanout.internal.cursor;
 
 import dev.fanout.Event;
 import dev.fanout.spi.Appends.Route;
+import dev.fanout.spi.Cursors.Forward;
+import dev.fanout.spi.LogRecord;
+import java.util.List;
 import java.util.function.Function;
 
 /**
@@ -11,4 +14,12 @@ import java.util.function.Function;
  * @param route computes the destination of an event
  * @param written signals that new outbox rows are committed
  */
-public record ForwardingTarget(Function<Event, Route> route, Runnable written) {}
+public record ForwardingTarget(Function<Event, Route> route, Runnable written) {
+
+    List<Forward> forwards(List<LogRecord> records) {
+        return records.stream()
+                .map(one ->
+                        new Forward(one.position(), one.entityNo(), one.event().version(), route.apply(one.event())))
+                .toList();
+    }
+}

@@ -2,30 +2,38 @@
 package dev.fanout.internal.cursor;
 
 import dev.fanout.internal.delivery.ChildFilterRunner;
+import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.Disposition;
+import dev.fanout.internal.delivery.OwnedPartition;
 import dev.fanout.internal.dispatch.SkippedRecords;
 import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.internal.dispatch.Slot.Source;
 import dev.fanout.internal.dispatch.Window;
+import dev.fanout.internal.failure.RetryTracker;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.runtime.DeferredEventException;
 import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Parked.Wish;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 
 /**
  * Admits a page of log records to the {@link Window}. It skips those that must wait, applies the child's filter to the
  * others, and loads their gates.
  */
-final class PageAdmission {
+record PageAdmission(
+        OwnedPartition partition,
+        Window window,
+        CursorState cursor,
+        ChildFilterRunner filter,
+        DiscardedEvents discarded,
+        RetryTracker retryTracker,
+        SkippedRecords skipped) {
 
     /** A full window takes further records up to this many batches, if they help to keep threads busy. */
     private static final double MAX_LOAD = 1.5;
@@ -49,16 +57,6 @@ final class PageAdmission {
         RETRY
     }
 
-    private final PartitionDelivery<?> delivery;
-    private final Window window;
-    private final SkippedRecords skipped;
-
-    PageAdmission(PartitionDelivery<?> delivery, SkippedRecords skipped) {
-        this.delivery = delivery;
-        this.window = delivery.window;
-        this.skipped = skipped;
-    }
-
     /**
      * Admits what it can of a page, and returns the position up to which all records are in the window, settled or
      * skipped.
@@ -73,7 +71,7 @@ final class PageAdmission {
             return end;
         }
         Set<Long> unfiltered = new HashSet<>();
-        if (delivery.childFilterRunner.defersParked()) {
+        if (filter.defersParked()) {
             // The filter MUST NOT see parked events: they may be what makes it hang, and a record with a parked row
             // ahead of the cursor has to be counted as parked.
             gatesOf(chosen, Map.of()).forEach((entity, gate) -> {
@@ -85,19 +83,18 @@ final class PageAdmission {
         Map<Long, Disposition> rejected = new HashMap<>();
         for (LogRecord record : chosen) {
             // The event of a parked entity is counted as parked here, and as discarded when it is released.
-            if (delivery.discarded.contains(record)
-                    && !delivery.cursorState.gate(record.entityNo()).parked()) {
+            if (discarded.contains(record) && !cursor.gate(record.entityNo()).parked()) {
                 rejected.put(record.position(), Disposition.DISCARDED);
             }
         }
-        ChildFilterRunner.FilterResult result = delivery.childFilterRunner.filter(chosen, rejected, unfiltered);
+        ChildFilterRunner.FilterResult result = filter.filter(chosen, rejected, unfiltered);
         List<LogRecord> examined = result.examined();
         DeferredEventException deferral = result.deferral();
         if (deferral != null && examined.isEmpty() && window.unsettled() == 0) {
             throw deferral;
         }
         Map<Long, Gate> gates = gatesOf(examined, rejected);
-        if (delivery.childRuntime.latestOnly()) {
+        if (window.isLatestOnly()) {
             requeueReplaced(examined, gates);
         }
         window.admit(slots(result, rejected, mode == Mode.RETRY ? Source.RETRY : Source.LOG), gates);
@@ -106,7 +103,7 @@ final class PageAdmission {
             examined.stream()
                     .map(LogRecord::entityNo)
                     .filter(entity -> window.unsettled(entity) == 0)
-                    .forEach(delivery.retryTracker::drop);
+                    .forEach(retryTracker::drop);
         }
         return examined.size() < chosen.size() ? chosen.get(examined.size()).position() : end;
     }
@@ -121,17 +118,16 @@ final class PageAdmission {
                         gates.getOrDefault(record.entityNo(), Gate.OPEN).parked())
                 .map(record -> record.event().entity())
                 .distinct()
-                .forEach(entity ->
-                        delivery.store.parked().request(delivery.attachment, Optional.of(entity), Wish.REQUEUE));
+                .forEach(partition::requeue);
     }
 
     /** Skips or chooses each unknown record while there is room, and returns the position after the last one. */
     private long choose(List<LogRecord> page, Mode mode, List<LogRecord> chosen) {
-        MemoryBudget budget = delivery.memoryBudget;
+        MemoryBudget budget = partition.memory();
         double load = mode == Mode.FILL ? 1 : MAX_LOAD;
         double records = load * budget.maxBatchRecords() - window.firstAttempts();
         double bytes = load * budget.maxBatchBytes() - (double) window.firstAttemptBytes();
-        boolean hasFailures = mode != Mode.RETRY && delivery.retryTracker.size() > 0;
+        boolean hasFailures = mode != Mode.RETRY && retryTracker.size() > 0;
         Map<Object, Integer> counts = new HashMap<>();
         for (LogRecord record : window.unknown(page)) {
             long entity = record.entityNo();
@@ -140,7 +136,7 @@ final class PageAdmission {
                 continue;
             }
             if (mode == Mode.NONE
-                    || (hasFailures && delivery.retryTracker.attempts(entity) > 0)
+                    || (hasFailures && retryTracker.attempts(entity) > 0)
                     || window.redelivers(record)
                     || (mode == Mode.OTHER_ENTITIES
                             && counts.merge(entity, 1, Integer::sum) + window.unsettled(entity) > ENOUGH_PER_ENTITY)) {
@@ -186,6 +182,6 @@ final class PageAdmission {
                 entities.add(record.entityNo());
             }
         }
-        return delivery.cursorState.gates(entities);
+        return cursor.gates(entities);
     }
 }

@@ -3,8 +3,11 @@ package dev.fanout.internal.cursor;
 
 import dev.fanout.Outcome;
 import dev.fanout.internal.delivery.ChildFilterRunner;
+import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.Disposition;
+import dev.fanout.internal.delivery.OwnedPartition;
 import dev.fanout.internal.delivery.TimeSlice;
+import dev.fanout.internal.dispatch.Dispatcher;
 import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.internal.dispatch.Window;
 import dev.fanout.internal.runtime.DeferredEventException;
@@ -33,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A latest-only child receives only the newest event that passes its filter. That delivery raises the gate, and the
  * pages of older events are then released as skipped. If it fails, they all stay parked.
  *
- * <p>Only {@link #request} may be called from other threads.
+ * <p>Only {@link #requestArrived} and {@link #setSealedSet} may be called from other threads.
  */
 final class ParkedRedelivery {
 
@@ -42,15 +45,20 @@ final class ParkedRedelivery {
     /** Beyond this many batches of retries, only one request per thread is admitted. A page has an event of any size. */
     private static final double MAX_LOAD = 0.5;
 
-    private final PartitionDelivery<?> delivery;
+    private final OwnedPartition partition;
+    private final CursorState cursor;
+    private final Window window;
+    private final Dispatcher dispatcher;
+    private final ChildFilterRunner filter;
+    private final DiscardedEvents discarded;
     private final Attachment attachment;
     private final Parked parked;
-    private final Window window;
 
     /** Initially true, because requests may have been stored before this worker started. */
     private final AtomicBoolean requested = new AtomicBoolean(true);
 
     private final Map<Long, Execution> executions = new HashMap<>();
+    private volatile int sealedSet = -1;
 
     /** A request that is being executed. */
     private static final class Execution {
@@ -64,16 +72,41 @@ final class ParkedRedelivery {
         }
     }
 
-    ParkedRedelivery(PartitionDelivery<?> delivery) {
-        this.delivery = delivery;
-        this.attachment = delivery.attachment;
-        this.parked = delivery.store.parked();
-        this.window = delivery.window;
+    ParkedRedelivery(
+            OwnedPartition partition,
+            CursorState cursor,
+            Window window,
+            Dispatcher dispatcher,
+            ChildFilterRunner filter,
+            DiscardedEvents discarded) {
+        this.partition = partition;
+        this.cursor = cursor;
+        this.window = window;
+        this.dispatcher = dispatcher;
+        this.filter = filter;
+        this.discarded = discarded;
+        this.attachment = partition.attachment();
+        this.parked = partition.store().parked();
     }
 
     /** Records that the store may hold a new request. */
-    void request() {
+    void requestArrived() {
+        discarded.request();
         requested.set(true);
+    }
+
+    /** Answers the requests to give up single events. MUST precede every admission. */
+    void answerDiscards() {
+        discarded.answer(() -> requested.set(true));
+    }
+
+    void setSealedSet(int set) {
+        sealedSet = set;
+    }
+
+    /** Returns whether a repartition has sealed the partition set that the child reads. */
+    boolean isSealed() {
+        return sealedSet >= 0;
     }
 
     /** Returns whether a request may be new, or a page is done. */
@@ -103,15 +136,15 @@ final class ParkedRedelivery {
             if (handOver()) {
                 return;
             }
-            int room = delivery.dispatcher.retryRoom();
-            List<Request> requests = parked.requests(attachment, delivery.cursorState.partition(), room);
+            int room = dispatcher.retryRoom();
+            List<Request> requests = parked.requests(attachment, cursor.partition(), room);
             Set<Long> open = requests.stream().map(Request::entityNo).collect(Collectors.toSet());
             executions.keySet().removeIf(entity -> !open.contains(entity) && !window.contains(entity));
-            TimeSlice time = delivery.slice.separate();
+            TimeSlice time = partition.slice(TimeSlice.LENGTH).separate();
             for (int i = 0; i < requests.size(); i++) {
                 Request request = requests.get(i);
                 long entity = request.entityNo();
-                if (i >= delivery.threads && window.retryLoad() >= MAX_LOAD && !window.contains(entity)) {
+                if (i >= dispatcher.target().threads() && window.retryLoad() >= MAX_LOAD && !window.contains(entity)) {
                     executions.remove(entity);
                     continue;
                 }
@@ -122,11 +155,11 @@ final class ParkedRedelivery {
                 if (!window.contains(entity) && time.mayContinue()) {
                     execution.pageSize = request.equals(execution.request) ? execution.pageSize : FIRST_PAGE;
                     execution.request = request;
-                    load(execution, Math.max(1, delivery.memoryBudget.maxBatchBytes() / 2 / requests.size()));
+                    load(execution, Math.max(1, partition.memory().maxBatchBytes() / 2 / requests.size()));
                 }
             }
         } catch (RuntimeException | Error failure) {
-            request();
+            requested.set(true);
             throw failure;
         }
     }
@@ -136,14 +169,13 @@ final class ParkedRedelivery {
      * its last call is checkpointed, so that the next owner neither overtakes nor repeats that call.
      */
     private boolean handOver() {
-        int set = delivery.sealedSet;
-        Store<?> store = delivery.store.store();
+        int set = sealedSet;
+        Store<?> store = partition.store().store();
         if (set < 0 || store == null) {
             return false;
         }
         Set<Long> busy = executions.keySet().stream().filter(window::contains).collect(Collectors.toSet());
-        if (!store.repartitioning()
-                .handOverParked(delivery.lease, attachment, set, delivery.cursorState.partition(), busy)) {
+        if (!store.repartitioning().handOverParked(partition.lease(), attachment, set, cursor.partition(), busy)) {
             return false;
         }
         executions.keySet().retainAll(busy);
@@ -154,8 +186,9 @@ final class ParkedRedelivery {
     private void load(Execution execution, int bytes) {
         Request request = execution.request;
         long entity = request.entityNo();
-        int most = Math.max(FIRST_PAGE, delivery.memoryBudget.maxBatchRecords() / 2 / executions.size());
-        int size = Math.min(execution.pageSize, Math.min(most, delivery.memoryBudget.maxBatchRecords()));
+        int most = Math.max(FIRST_PAGE, partition.memory().maxBatchRecords() / 2 / executions.size());
+        int size =
+                Math.min(execution.pageSize, Math.min(most, partition.memory().maxBatchRecords()));
         List<LogRecord> events = parked.events(attachment, entity, size, bytes);
         boolean isFirstPage = execution.pageSize == FIRST_PAGE;
         execution.pageSize = Math.max(FIRST_PAGE + 1, 2 * size);
@@ -166,14 +199,14 @@ final class ParkedRedelivery {
         if (isFirstPage) {
             execution.attempts = request.wish() == Wish.REQUEUE ? parked.attempts(attachment, request) : Map.of();
         }
-        Gate gate = delivery.cursorState.gate(entity);
+        Gate gate = cursor.gate(entity);
         List<Slot> slots;
         if (request.wish() == Wish.DISCARD && events.get(0).event().version() <= request.upTo()) {
             slots = events.stream()
                     .filter(record -> record.event().version() <= request.upTo())
                     .map(record -> slot(record, Disposition.DISCARDED, null))
                     .toList();
-        } else if (delivery.childRuntime.latestOnly()) {
+        } else if (window.isLatestOnly()) {
             slots = newest(execution, events, gate.version(), size, bytes);
         } else {
             slots = filter(events);
@@ -192,9 +225,9 @@ final class ParkedRedelivery {
     private List<Slot> filter(List<LogRecord> events) {
         Map<Long, Disposition> rejected = new HashMap<>();
         events.stream()
-                .filter(delivery.discarded::contains)
+                .filter(discarded::contains)
                 .forEach(record -> rejected.put(record.position(), Disposition.DISCARDED));
-        ChildFilterRunner.FilterResult result = delivery.childFilterRunner.filter(events, rejected, Set.of());
+        ChildFilterRunner.FilterResult result = filter.filter(events, rejected, Set.of());
         List<LogRecord> passed = result.examined();
         DeferredEventException deferral = result.deferral();
         Outcome failure = deferral == null ? null : deferral.outcome();
@@ -233,7 +266,7 @@ final class ParkedRedelivery {
         for (LogRecord record : firstPage) {
             long version = record.event().version();
             if (search.covers(request, version) && version != delivered) {
-                boolean isDiscarded = delivery.discarded.contains(record);
+                boolean isDiscarded = discarded.contains(record);
                 page.add(slot(record, isDiscarded ? Disposition.DISCARDED : search.disposition(version, gate), null));
             }
         }
@@ -254,6 +287,6 @@ final class ParkedRedelivery {
     /** Forgets all requests, because the worker reloads its state. */
     void reset() {
         executions.clear();
-        request();
+        requested.set(true);
     }
 }

@@ -4,178 +4,185 @@ package dev.fanout.internal.cursor;
 import dev.fanout.ChildSpec;
 import dev.fanout.Projection;
 import dev.fanout.Settings;
-import dev.fanout.TransactionalProjection;
 import dev.fanout.internal.delivery.BatchDelivery;
 import dev.fanout.internal.delivery.ChildFilterRunner;
 import dev.fanout.internal.delivery.ChildTombstoneRouter;
 import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.ExternalDelivery;
 import dev.fanout.internal.delivery.ForeignVersionDetector;
+import dev.fanout.internal.delivery.OwnedPartition;
 import dev.fanout.internal.delivery.ProjectionInvoker;
 import dev.fanout.internal.delivery.TimeSlice;
 import dev.fanout.internal.delivery.TransactionalDelivery;
 import dev.fanout.internal.dispatch.CallSizePolicy;
 import dev.fanout.internal.dispatch.Dispatcher;
+import dev.fanout.internal.dispatch.SkippedRecords;
 import dev.fanout.internal.dispatch.Window;
 import dev.fanout.internal.failure.CallBudget;
 import dev.fanout.internal.failure.FailurePolicy;
-import dev.fanout.internal.failure.RetryScheduler;
 import dev.fanout.internal.failure.RetryTracker;
 import dev.fanout.internal.log.CursorStoreAccess;
-import dev.fanout.internal.log.MemoryBudget;
-import dev.fanout.internal.log.RecordSourceKind;
+import dev.fanout.internal.log.PartitionReader;
+import dev.fanout.internal.log.PendingCacheInvalidation;
 import dev.fanout.internal.runtime.Backoff;
+import dev.fanout.internal.runtime.WorkerHandle;
 import dev.fanout.internal.topology.DeliveryGaps;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
-import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.GateCommits;
-import dev.fanout.spi.internal.engine.SerialProjection;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The parts that filter, hold, apply and report the records of one partition. Events from the log and parked events share
- * them, so that an event meets the same rules on both paths.
+ * The factory of a partition's {@link CursorWorker}. It gives each part the collaborators that it uses, and no part refers to it.
  *
  * @param <T> the transaction handle of the store
  */
-final class PartitionDelivery<T> {
+public final class PartitionDelivery<T> {
 
-    final Lease lease;
-    final Attachment attachment;
-    final ChildRuntime<T> childRuntime;
-    final CursorStoreAccess<T> store;
-    final Settings settings;
-    final Platform platform;
-    final MemoryBudget memoryBudget;
-    final CursorState<T> cursorState;
-    final CursorReporter reporter;
-    final TimeSlice slice;
-    final ProjectionInvoker invoker;
-    final ChildTombstoneRouter tombstoneRouter;
-    final ChildFilterRunner childFilterRunner;
-    final BatchDelivery batchDelivery;
-    final Backoff backoff;
-    final FailurePolicy policy;
-    final RetryTracker retryTracker;
-    final RetryScheduler retryScheduler;
-    final Window window;
-    final CallSizePolicy callSizer;
-    final Dispatcher dispatcher;
-    final CrashGuard crashGuard;
-    final DiscardedEvents discarded;
-    final boolean isProjection;
-    final int threads;
-    final Duration timeout;
+    private final OwnedPartition partition;
+    private final CursorStoreAccess<T> store;
+    private final ChildRuntime<T> child;
+    private final CursorContext node;
+    private final CommitMode mode;
+    private final CursorState cursor;
+    private final PartitionReader log;
+    private final CursorReporter reporter;
 
-    /** Whether each transaction stores only its gate, and the cursor follows. See {@link GateCommits}. */
-    final boolean commitsGates;
-
-    /** The index of the partition set that the child reads, if a repartition has sealed it; otherwise -1. */
-    volatile int sealedSet = -1;
-
-    PartitionDelivery(
+    public PartitionDelivery(
             Lease lease,
             Attachment attachment,
-            int partition,
+            StreamPartition source,
             CursorStoreAccess<T> store,
             ChildRuntime<T> child,
-            CursorContext context) {
-        ChildSpec<T> spec = child.spec();
-        this.lease = lease;
-        this.attachment = attachment;
-        this.childRuntime = child;
+            CursorContext node) {
+        int number = source.partition();
+        Settings settings = node.settings();
+        this.partition = new OwnedPartition(
+                lease, attachment, number, store, node.leaseGuard(), node.platform(), settings, node.memoryBudget());
         this.store = store;
-        this.settings = context.settings();
-        this.platform = context.platform();
-        this.memoryBudget = context.memoryBudget();
-        this.cursorState = new CursorState<>(lease, attachment, partition, store.cursors(), settings.slabRecords());
-        this.policy = FailurePolicy.of(spec, settings);
-        this.reporter = new CursorReporter(attachment, partition, spec, context);
+        this.child = child;
+        this.node = node;
+        this.mode = CommitMode.of(child, partition.extension(GateCommits.class) != null);
+        this.cursor = new CursorState(lease, attachment, number, store.cursors(), settings.slabRecords());
+        this.log = new PartitionReader(source, attachment, store, node.logCache());
+        this.reporter =
+                new CursorReporter(attachment, number, mode.callsProjection() ? child : null, node, cursor::position);
+    }
 
-        BooleanSupplier owned = () -> context.leaseGuard().holds(lease);
-        BooleanSupplier mayCall = () -> context.leaseGuard().mayCall(lease);
-        this.slice = new TimeSlice(platform, mayCall, TimeSlice.LENGTH);
-        this.timeout =
+    /** Creates the worker. Call this once. */
+    public CursorWorker createWorker(WorkerHandle handle) {
+        ChildSpec<T> spec = child.spec();
+        Settings settings = node.settings();
+        String name = partition.attachment().child();
+        Duration timeout =
                 Objects.requireNonNullElse(spec.timeout(), child.periodicWork().callTimeout(settings));
+        ProjectionInvoker invoker = invoker(timeout);
+
+        var backoff = new Backoff(node.platform(), settings.retryBackoff(), settings.retryBackoffCap());
+        var tracker = new RetryTracker(child.childHealth(), settings, backoff, FailurePolicy.of(spec, settings));
+        var retries = new PendingRetries(partition, tracker, backoff, reporter);
+        var window = new Window(node.memoryBudget(), mode.target().threads(), spec.isLatestOnly());
+        var crashGuard = new CrashGuard(partition, mode, window, timeout, node.runningSuspect());
+        Dispatcher dispatcher = dispatcher(window, tracker, crashGuard);
+        BatchDelivery delivery = delivery(invoker, dispatcher);
+
+        var invalidation = new PendingCacheInvalidation(node.logCache());
+        var scheduler = new CheckpointScheduler(name, node, handle::signal);
+        var checkpointer = new CursorCheckpointer(
+                partition,
+                mode,
+                window,
+                cursor,
+                log,
+                scheduler,
+                reporter,
+                delivery::beforeCheckpoint,
+                invalidation::request);
+
+        // Events from the log and parked events share these, so that an event meets the same rules on both paths.
+        var tombstones = new ChildTombstoneRouter(partition, spec, cursor, child.upcasters());
+        var discarded = new DiscardedEvents(partition, cursor, window, retries);
+        ChildFilterRunner filter = filter(invoker, tombstones);
+        var admission = new PageAdmission(partition, window, cursor, filter, discarded, tracker, new SkippedRecords());
+        var reader =
+                new WindowReader(partition, log, cursor, window, dispatcher, tracker, admission, checkpointer::flush);
+        var redelivery = new ParkedRedelivery(partition, cursor, window, dispatcher, filter, discarded);
+
+        var pool = node.handlerTimes().poolLimiter().caller(name, handle::signal);
+        var rates = spec.kind() == ChildSpec.Kind.QUEUE ? null : node.rateLimiter();
+        var limits = new CallLimits(partition, dispatcher, rates, pool, crashGuard, invalidation);
+        var executor = new CallExecutor(
+                partition, spec, delivery, invoker, dispatcher, checkpointer, crashGuard, pool, reporter);
+        var runner = new CallRunner(partition, mode, window, dispatcher, limits, executor, reader, scheduler, handle);
+        var parking =
+                new EntityParking(partition, window, dispatcher, checkpointer, crashGuard, tracker.policy(), reporter);
+        var failures =
+                new CursorFailures(window, dispatcher, retries, parking, reader, redelivery, tombstones, reporter);
+        var loop = new DeliveryLoop(
+                window,
+                reader,
+                redelivery,
+                limits,
+                runner,
+                delivery,
+                failures,
+                retries,
+                checkpointer,
+                crashGuard,
+                invalidation);
+        return new CursorWorker(partition, node, handle, log, cursor, reporter, loop);
+    }
+
+    private ProjectionInvoker invoker(Duration timeout) {
+        Attachment attachment = partition.attachment();
         String childWithGaps = DeliveryGaps.isMarked(attachment) ? attachment.declared() : null;
-        this.invoker = new ProjectionInvoker(platform, timeout, reporter, child.incarnation(), childWithGaps);
-        invoker.sendWhile(owned, mayCall);
-        Store<T> whole = store.store();
-        ForeignVersionDetector detector =
-                whole == null ? null : new ForeignVersionDetector(whole, store.source(), attachment, lease, owned);
-        this.batchDelivery = batchDelivery(detector);
-        this.tombstoneRouter =
-                new ChildTombstoneRouter(lease, attachment, spec, store, cursorState, child.upcasters(), platform);
-        this.childFilterRunner = new ChildFilterRunner(
+        var invoker = new ProjectionInvoker(node.platform(), timeout, reporter, child.incarnation(), childWithGaps);
+        invoker.sendWhile(partition::isHeld, partition::mayCall);
+        return invoker;
+    }
+
+    private Dispatcher dispatcher(Window window, RetryTracker tracker, CrashGuard crashGuard) {
+        boolean startsSlowly = mode.callsProjection() && !child.periodicWork().limitsItsCalls();
+        var sizes = new CallSizePolicy(node.memoryBudget(), startsSlowly, partition.now());
+        var budget = new CallBudget(mode.target().threads(), node.settings(), partition.now());
+        return new Dispatcher(window, mode.target(), sizes, budget, tracker, node.platform(), crashGuard::isIsolated);
+    }
+
+    private ChildFilterRunner filter(ProjectionInvoker invoker, ChildTombstoneRouter tombstones) {
+        return new ChildFilterRunner(
                 child.childFilter(),
                 child.pathFilter(),
                 invoker,
-                store.source() == RecordSourceKind.HISTORY,
+                partition.readsHistory(),
                 child.upcasters(),
                 child.forwardingTarget() != null,
-                tombstoneRouter,
+                tombstones,
                 child.rejectionGuard(),
-                slice);
-
-        this.backoff = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
-        this.retryTracker = new RetryTracker(child.childHealth(), settings, backoff, policy);
-        this.retryScheduler = context.retryScheduler();
-        boolean isIndependent =
-                spec.transactional() != null && (spec.isTransactionPerEvent() || spec.concurrency() > 1);
-        this.commitsGates = isIndependent
-                && whole != null
-                && whole.extension(GateCommits.class).isPresent();
-        // In any other store, each transaction's checkpoint must follow the previous one.
-        this.threads = isIndependent && !commitsGates ? 1 : spec.concurrency();
-        this.window = new Window(memoryBudget, threads, child.latestOnly());
-        this.discarded = new DiscardedEvents(lease, attachment, store, cursorState, window);
-        this.isProjection = spec.projection() != null || spec.transactional() != null;
-        long now = platform.nanoTime();
-        this.callSizer = new CallSizePolicy(
-                memoryBudget, isProjection && !child.periodicWork().limitsItsCalls(), now);
-        Dispatcher.Target target = new Dispatcher.Target(
-                threads,
-                isProjection && child.deliveryContext() != null,
-                spec.transactional() != null,
-                spec.isTransactionPerEvent());
-        this.crashGuard = new CrashGuard(lease, this, context);
-        this.dispatcher = new Dispatcher(
-                window,
-                target,
-                callSizer,
-                new CallBudget(threads, settings, now),
-                retryTracker,
-                platform,
-                crashGuard::isIsolated);
+                partition.slice(TimeSlice.LENGTH));
     }
 
-    private BatchDelivery batchDelivery(@Nullable ForeignVersionDetector detector) {
-        BatchDelivery.Factory queue = childRuntime.queueDeliveryFactory();
-        if (queue != null) {
-            return queue.create(childRuntime.childFilter(), cursorState, store, slice, platform);
+    private BatchDelivery delivery(ProjectionInvoker invoker, Dispatcher dispatcher) {
+        if (!mode.callsProjection()) {
+            BatchDelivery.Factory queue = child.queueDeliveryFactory();
+            return queue == null ? BatchDelivery.forward() : queue.create(partition, child.childFilter(), cursor);
         }
-        if (childRuntime.forwardingTarget() != null) {
-            return BatchDelivery.forward();
-        }
-        Projection external = childRuntime.intercepted().projection();
+        Projection external = child.intercepted().projection();
         if (external != null) {
-            return new ExternalDelivery(external, invoker, childRuntime.deliveryContext(), detector);
+            Store<T> whole = store.store();
+            var detector = whole == null ? null : new ForeignVersionDetector(whole, partition);
+            return new ExternalDelivery(external, invoker, child.deliveryContext(), detector);
         }
-        // Transactions are limited per name, and a new generation must catch up while the child's own wait for the
-        // switch.
-        TransactionalProjection<T> projection =
-                Objects.requireNonNull(childRuntime.intercepted().transactional());
+        // Transactions are limited per name. A new generation has its own, so it catches up while the child's wait.
+        String name = partition.attachment().child();
+        var projection = Objects.requireNonNull(child.intercepted().transactional());
+        Runnable onConflict = () -> {
+            dispatcher.conflicted();
+            reporter.conflicted();
+        };
         return new TransactionalDelivery<>(
-                attachment.child(),
-                projection,
-                invoker,
-                store.cursors(),
-                childRuntime.deliveryContext(),
-                SerialProjection.isDeclaredBy(childRuntime.spec()));
+                name, projection, invoker, store.cursors(), child.deliveryContext(), child.serial(), onConflict);
     }
 }

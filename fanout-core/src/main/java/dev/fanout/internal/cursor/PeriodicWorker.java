@@ -70,7 +70,7 @@ public final class PeriodicWorker implements Worker {
         this.context = context;
         this.signal = signal;
         this.backoff = new Backoff(context.platform(), Duration.ofMillis(100), Duration.ofSeconds(5));
-        this.reporter = new CursorReporter(child.attachment(), child.partition().partition(), null, context);
+        this.reporter = new CursorReporter(child.attachment(), child.partition().partition(), null, context, () -> 0);
         this.dueAt = now();
         this.stepDueAt = dueAt;
         this.busyUntil = dueAt;

@@ -4,6 +4,8 @@ package dev.fanout.internal.cursor;
 import dev.fanout.EntityRef;
 import dev.fanout.internal.cursor.PageAdmission.Mode;
 import dev.fanout.internal.delivery.BatchSizer;
+import dev.fanout.internal.delivery.CursorState;
+import dev.fanout.internal.delivery.OwnedPartition;
 import dev.fanout.internal.delivery.TimeSlice;
 import dev.fanout.internal.dispatch.Dispatcher;
 import dev.fanout.internal.dispatch.SkippedRecords;
@@ -11,11 +13,14 @@ import dev.fanout.internal.dispatch.SkippedRecords.Range;
 import dev.fanout.internal.dispatch.Window;
 import dev.fanout.internal.failure.RetryTracker;
 import dev.fanout.internal.log.PartitionReader;
+import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.spi.Log;
 import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Platform;
+import dev.fanout.spi.Parked;
+import dev.fanout.spi.UnreadableException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -51,14 +56,18 @@ final class WindowReader {
     /** Leaves enough entities in a page to occupy every thread, and to distinguish a poison event from an outage. */
     private static final int MIN_PAGE_PER_THREAD = 64;
 
-    private final PartitionDelivery<?> delivery;
+    /** A delayed child reads the database clock at least this often. */
+    private static final Duration LONGEST_SLEEP = Duration.ofSeconds(30);
+
+    private final OwnedPartition partition;
     private final PartitionReader log;
+    private final CursorState cursor;
     private final Window window;
-    private final CursorCheckpointer<?> checkpointer;
-    private final CursorPacer pacer;
-    private final Platform platform;
-    private final SkippedRecords skipped = new SkippedRecords();
+    private final Dispatcher dispatcher;
+    private final RetryTracker retryTracker;
     private final PageAdmission admission;
+    private final Runnable checkpoint;
+    private final SkippedRecords skipped;
     private final BatchSizer pageSizer;
 
     private long front;
@@ -68,38 +77,68 @@ final class WindowReader {
     private int samples;
     private boolean hasTenants;
     private boolean readsAhead;
+    private boolean lastWasFull;
+    private boolean lingered;
+    private long firstSeenEnd = Long.MAX_VALUE;
+    private volatile @Nullable Deadline sleep;
 
     WindowReader(
-            PartitionDelivery<?> delivery, PartitionReader log, CursorCheckpointer<?> checkpointer, CursorPacer pacer) {
-        this.delivery = delivery;
+            OwnedPartition partition,
+            PartitionReader log,
+            CursorState cursor,
+            Window window,
+            Dispatcher dispatcher,
+            RetryTracker retryTracker,
+            PageAdmission admission,
+            Runnable checkpoint) {
+        this.partition = partition;
         this.log = log;
-        this.window = delivery.window;
-        this.checkpointer = checkpointer;
-        this.pacer = pacer;
-        this.platform = delivery.platform;
-        this.admission = new PageAdmission(delivery, skipped);
-        this.pageSizer = new BatchSizer(delivery.memoryBudget, FIRST_PAGE, 2);
-        this.pausedUntil = platform.nanoTime();
+        this.cursor = cursor;
+        this.window = window;
+        this.dispatcher = dispatcher;
+        this.retryTracker = retryTracker;
+        this.admission = admission;
+        this.checkpoint = checkpoint;
+        this.skipped = admission.skipped();
+        this.pageSizer = new BatchSizer(partition.memory(), FIRST_PAGE, 2);
+        this.pausedUntil = partition.now();
     }
 
-    /** Returns the position after everything that was read. */
-    long front() {
-        return front;
+    /** Returns whether a delayed child waits for its next record to be due. Any thread may call this. */
+    boolean isSleeping() {
+        Deadline current = sleep;
+        return current != null && !current.isExpired(partition.now());
+    }
+
+    void wake() {
+        sleep = null;
+    }
+
+    /** Returns whether the cursor has reached an end that the log had under this lease, which no earlier owner has passed. */
+    boolean hasCaughtUp() {
+        try {
+            if (firstSeenEnd == Long.MAX_VALUE && !partition.readsHistory() && log.endsAt(front)) {
+                firstSeenEnd = front;
+            }
+        } catch (UnreadableException | OutOfMemoryError reportedByFill) {
+            return false;
+        }
+        return cursor.position() >= firstSeenEnd;
     }
 
     /** Returns whether the cursor has passed everything that was read. */
     boolean isDrained() {
-        return front <= delivery.cursorState.position();
+        return front <= cursor.position();
     }
 
     /** Returns whether tenants share a slow handler, and must take turns. */
     boolean isShared() {
-        return hasTenants && delivery.callSizer.isSlow() && !log.source().needsVerification();
+        return hasTenants && dispatcher.isSlow() && !log.source().needsVerification();
     }
 
     /** Returns whether the window has room, or too few entities. Any thread may call this. */
     boolean wantsMore() {
-        return window.load() <= HALF_FULL || delivery.dispatcher.isStarved();
+        return window.load() <= HALF_FULL || dispatcher.isStarved();
     }
 
     /** Returns whether another thread is reading the next page of a backlog. */
@@ -113,26 +152,26 @@ final class WindowReader {
      * @param wasDrained {@link #isDrained} before this step. A rebuild stores its progress between two pages
      */
     NextStep fill(boolean wasDrained) {
-        long cursor = delivery.cursorState.cursor().position();
-        front = Math.max(front, cursor);
-        log.forgetBefore(cursor);
+        long position = cursor.cursor().position();
+        front = Math.max(front, position);
+        log.forgetBefore(position);
         if (window.unsettled() > 0) {
             log.verify();
         }
-        boolean advanced = readRetries(cursor);
-        long begun = platform.nanoTime();
+        boolean advanced = readRetries(position);
+        long begun = partition.now();
         boolean isFull = window.load() > HALF_FULL;
         if (isFull && pausedUntil - begun > 0) {
             return advanced ? NextStep.NOW : NextStep.idleFor(Duration.ofNanos(pausedUntil - begun));
         }
         advanced |= catchUp();
         NextStep next;
-        if (log.source().canLookAhead() || wasDrained) {
+        if (!partition.readsHistory() || wasDrained) {
             next = readFront();
         } else {
             next = isDrained() ? NextStep.NOW : NextStep.ON_SIGNAL;
         }
-        long now = platform.nanoTime();
+        long now = partition.now();
         pausedUntil = isFull ? now + PAUSE_FACTOR * (now - begun) : now;
         return advanced ? NextStep.NOW : next;
     }
@@ -146,21 +185,20 @@ final class WindowReader {
         if (load > OVERFULL) {
             return null;
         }
-        if (delivery.dispatcher.isStarved()) {
+        if (dispatcher.isStarved()) {
             return Mode.OTHER_ENTITIES;
         }
         return isShared() ? Mode.QUIET_TENANTS : null;
     }
 
-    private boolean readRetries(long cursor) {
-        RetryTracker failing = delivery.retryTracker;
-        int room = failing.size() == 0 ? 0 : delivery.dispatcher.retryRoom() - window.retriesFromLog();
+    private boolean readRetries(long position) {
+        int room = retryTracker.size() == 0 ? 0 : dispatcher.retryRoom() - window.retriesFromLog();
         if (room <= 0) {
             return false;
         }
-        failing.dropBefore(cursor);
+        retryTracker.dropBefore(position);
         boolean advanced = false;
-        List<Long> due = failing.due(platform.nanoTime()).stream()
+        List<Long> due = retryTracker.due(partition.now()).stream()
                 .filter(this::awaitsRetry)
                 .limit(room)
                 .toList();
@@ -168,7 +206,7 @@ final class WindowReader {
             Range range = skipped.of(entity);
             if (range != null && (window.retriesFromLog() == 0 || window.retryLoad() < HALF_FULL)) {
                 // A latest-only child must get the newest event.
-                long last = delivery.childRuntime.latestOnly() ? range.last() : range.first();
+                long last = window.isLatestOnly() ? range.last() : range.first();
                 advanced |= readAgain(List.of(range), last, Mode.RETRY);
             }
         }
@@ -195,14 +233,12 @@ final class WindowReader {
         if (entity == null) {
             return mode != Mode.QUIET_TENANTS || window.firstAttempts(range.tenant()) == 0;
         }
-        return window.unsettled(entity) == 0
-                && !window.isRedelivering(entity)
-                && delivery.retryTracker.attempts(entity) == 0;
+        return window.unsettled(entity) == 0 && !window.isRedelivering(entity) && retryTracker.attempts(entity) == 0;
     }
 
     /** Reads a page from the start of the first range, up to a position. Returns whether anything has changed. */
     private boolean readAgain(List<Range> ranges, long last, Mode mode) {
-        long from = Math.max(ranges.get(0).first(), delivery.cursorState.position());
+        long from = Math.max(ranges.get(0).first(), cursor.position());
         int limit = (int) Math.min(pageSizer.records(), Math.min(last + 1, front) - from);
         List<LogRecord> page = limit <= 0
                 ? List.of()
@@ -210,9 +246,9 @@ final class WindowReader {
         if (limit > 0 && (page.isEmpty() || page.get(0).position() > from)) {
             // Records have expired, and only a read at the cursor counts those. If the cache still has one, that read
             // MUST admit it instead of skipping it as failing again.
-            ranges.stream().map(Range::entityNo).filter(Objects::nonNull).forEach(delivery.retryTracker::drop);
+            ranges.stream().map(Range::entityNo).filter(Objects::nonNull).forEach(retryTracker::drop);
             unload();
-            front = delivery.cursorState.position();
+            front = cursor.position();
             return true;
         }
         long end = from;
@@ -229,17 +265,18 @@ final class WindowReader {
 
     private NextStep readFront() {
         Mode mode = mode();
-        if (mode == Mode.FILL || !delivery.dispatcher.takeSampleRequest()) {
+        if (mode == Mode.FILL || !dispatcher.takeSampleRequest()) {
             return readFront(mode);
         }
         NextStep next = readFront(Mode.NONE);
-        long end = Dispatcher.samplePosition(samples++ / 2, delivery.cursorState.position(), front);
+        long end = Dispatcher.samplePosition(samples++ / 2, cursor.position(), front);
         Range sample = skipped.last(range -> range.entityNo() != null && isWanted(range, Mode.FILL), end);
         return sample != null && readAgain(List.of(sample), sample.first(), Mode.FILL) ? NextStep.NOW : next;
     }
 
     private NextStep readFront(@Nullable Mode mode) {
-        long maxRanges = (long) RANGES_PER_RECORD * Math.max(FIRST_PAGE, delivery.memoryBudget.maxBatchRecords());
+        long maxRanges = (long) RANGES_PER_RECORD
+                * Math.max(FIRST_PAGE, partition.memory().maxBatchRecords());
         if (mode == null || window.rangesAhead() >= maxRanges || (mode != Mode.FILL && skipped.size() >= maxRanges)) {
             return NextStep.ON_SIGNAL;
         }
@@ -247,27 +284,34 @@ final class WindowReader {
         int limit = pageSizer.records();
         int bytes = pageSizer.bytes();
         if (mode == Mode.FILL) {
-            limit = Math.max(1, Math.min(limit, delivery.memoryBudget.maxBatchRecords() - window.firstAttempts()));
-            bytes = (int)
-                    Math.max(1, Math.min(bytes, delivery.memoryBudget.maxBatchBytes() - window.firstAttemptBytes()));
+            limit = Math.max(1, Math.min(limit, partition.memory().maxBatchRecords() - window.firstAttempts()));
+            bytes = (int) Math.max(1, Math.min(bytes, partition.memory().maxBatchBytes() - window.firstAttemptBytes()));
         }
         Log.Slab read = log.read(front, limit, bytes);
         List<LogRecord> page = read.records();
         if (page.isEmpty()) {
-            pacer.recordBatch(false);
+            lastWasFull = false;
             if (read.dueIn().isPresent()) {
-                return NextStep.after(pacer.sleep(read.dueIn().get()));
+                Duration length = Collections.min(List.of(read.dueIn().get(), LONGEST_SLEEP));
+                sleep = new Deadline(partition.now(), length);
+                return NextStep.after(length);
             }
             long readable = log.firstReadable(front);
             return readable > front && (passGap(readable) || isOvertaken()) ? NextStep.NOW : NextStep.ON_SIGNAL;
         }
-        if (window.unsettled() == 0 && pacer.tryLinger(page.size(), limit)) {
-            return NextStep.after(delivery.settings.linger());
+        if (window.unsettled() == 0 && tryLinger(page.size(), limit)) {
+            return NextStep.after(partition.settings().linger());
         }
         if (page.get(0).position() > front && !passGap(page.get(0).position())) {
             return isOvertaken() ? NextStep.NOW : NextStep.ON_SIGNAL;
         }
         return admitAtFront(page, mode, page.size() >= limit) ? NextStep.NOW : NextStep.ON_SIGNAL;
+    }
+
+    /** Lets a page of less than a quarter grow. That only follows a full page, and never happens twice in a row. */
+    private boolean tryLinger(int found, int limit) {
+        lingered = lastWasFull && !lingered && found < limit / 4;
+        return lingered;
     }
 
     private boolean admitAtFront(List<LogRecord> page, Mode mode, boolean isFullPage) {
@@ -277,15 +321,15 @@ final class WindowReader {
                 || page.stream().anyMatch(one -> !SkippedRecords.tenantOf(one).equals(EntityRef.DEFAULT_TENANT));
         pageSizer.recordDuration(page.size(), 0);
         pageRecords = page.size();
-        pageReadAt = platform.nanoTime();
+        pageReadAt = partition.now();
         // With several threads, the calls overlap with the next read anyway.
-        readsAhead = delivery.threads == 1
+        readsAhead = !dispatcher.target().isConcurrent()
                 && mode == Mode.FILL
-                && page.size() >= Math.min(FIRST_PAGE, delivery.settings.slabRecords())
-                && delivery.memoryBudget.fitsPipeline(page)
-                && log.readAhead(end, pageSizer.records(), pageSizer.bytes(), platform);
+                && page.size() >= Math.min(FIRST_PAGE, partition.settings().slabRecords())
+                && partition.memory().fitsPipeline(page)
+                && log.readAhead(end, pageSizer.records(), pageSizer.bytes(), partition.platform());
         front = admission.admit(page, mode);
-        pacer.recordBatch(isFullPage && front == end && mode == Mode.FILL);
+        lastWasFull = isFullPage && front == end && mode == Mode.FILL;
         if (front < end && mode == Mode.FILL) {
             // The filter has run out of time, and the rest of the page is read again.
             pageSizer.limit((int) Math.max(MIN_PAGE_PER_THREAD, 2 * (front - from)));
@@ -295,10 +339,11 @@ final class WindowReader {
 
     /** A rebuild shows and stores its progress after each page, so a page should take about two seconds. */
     private void sizeHistoryPage() {
-        long nanos = platform.nanoTime() - pageReadAt;
-        if (!log.source().canLookAhead() && pageRecords > 0 && nanos > TimeSlice.LENGTH) {
+        long nanos = partition.now() - pageReadAt;
+        if (partition.readsHistory() && pageRecords > 0 && nanos > TimeSlice.LENGTH) {
             long affordable = 2 * TimeSlice.LENGTH * pageRecords / nanos;
-            pageSizer.limit((int) Math.max(affordable, (long) MIN_PAGE_PER_THREAD * delivery.threads));
+            pageSizer.limit((int) Math.max(
+                    affordable, (long) MIN_PAGE_PER_THREAD * dispatcher.target().threads()));
         }
         pageRecords = 0;
     }
@@ -311,18 +356,18 @@ final class WindowReader {
         if (window.unsettled() > 0) {
             return false;
         }
-        checkpointer.flush();
-        if (delivery.cursorState.position() != front) {
+        checkpoint.run();
+        if (cursor.position() != front) {
             return false;
         }
-        int partition = delivery.cursorState.partition();
-        window.lose(front, end, (from, to) -> delivery.store.parked().count(delivery.attachment, partition, from, to));
+        Parked parked = partition.store().parked();
+        window.lose(front, end, (from, to) -> parked.count(partition.attachment(), partition.number(), from, to));
         front = end;
         return true;
     }
 
     private boolean isOvertaken() {
-        return delivery.cursorState.position() > front;
+        return cursor.position() > front;
     }
 
     /** Drops an entity's waiting events from the window, until it can run again. */
@@ -336,6 +381,15 @@ final class WindowReader {
         skipped.clear();
         log.dropReadAhead();
         front = 0;
+    }
+
+    /** Forgets everything that was read, because the worker reloads its state. No call may be running. */
+    void reset() {
+        retryTracker.clear();
+        admission.filter().reset();
+        window.clear();
+        log.forgetBefore(Long.MAX_VALUE);
+        unload();
     }
 
     /** Makes the next pages smaller after a failed read. Returns their size, or 0 if they had one record already. */

@@ -3,50 +3,48 @@ package dev.fanout.internal.delivery;
 
 import dev.fanout.Event;
 import dev.fanout.Outcome;
-import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Platform;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 
 /** Delivers events to the target of a child. */
 public interface BatchDelivery {
 
-    /** The events of one call, in each entity's order, and the means to checkpoint them in the target's transaction. */
-    interface Batch {
+    /**
+     * The events of one call, in each entity's order.
+     *
+     * @param isPerEvent whether the projection takes single events
+     * @param attempts gives the number of an event's current attempt, from 1
+     * @param clock the time since the delivery began, without its waits for the spare connections of the pool
+     * @param prepareCommit may run queries, and so MUST precede the transaction: the pool may have no second connection
+     */
+    record Batch(
+            List<LogRecord> records,
+            boolean isPerEvent,
+            ToIntFunction<Event> attempts,
+            TimeSlice slice,
+            LongSupplier clock,
+            Supplier<CommitBuilder> prepareCommit) {
 
-        List<LogRecord> records();
-
-        default List<Event> events() {
-            return records().stream().map(LogRecord::event).toList();
+        List<Event> events() {
+            return records.stream().map(LogRecord::event).toList();
         }
-
-        /** Returns whether the projection takes single events. */
-        boolean isPerEvent();
-
-        /** Returns the number of an event's current attempt, from 1. */
-        int attempt(Event event);
-
-        TimeSlice slice();
-
-        /** Returns the time since the delivery began, without its waits for the spare connections of the pool. */
-        long elapsedNanos();
-
-        /** Loads what {@link #checkpoint} needs. That runs while the delivery holds a connection, and the pool may have no other. */
-        void prepareCheckpoint();
-
-        /** Records that the events could not share a transaction, because of a lock conflict. */
-        void conflicted();
-
-        /** Builds what the transaction must store for the leading events that the outcomes acknowledge. */
-        Advance checkpoint(List<Outcome> outcomes);
-
-        /** Records that the checkpoint that was built last is committed. */
-        void committed(Advance checkpoint);
     }
+
+    /** Builds what a call's transaction must store for the leading events that the outcomes acknowledge. Runs no query. */
+    interface CommitBuilder {
+        Commit build(List<Outcome> outcomes);
+    }
+
+    /** A write for a call's transaction. Once it is committed, {@code onCommit} receives it and settles the events. */
+    record Commit(Advance advance, Consumer<Advance> onCommit) {}
 
     /**
      * Delivers a batch.
@@ -70,12 +68,7 @@ public interface BatchDelivery {
 
     /** Creates, for each partition, a delivery that needs access to the cursor's state. */
     interface Factory {
-        <T> BatchDelivery create(
-                ChildFilter childFilter,
-                CursorState<T> cursorState,
-                CursorStoreAccess<T> cursorStoreAccess,
-                TimeSlice slice,
-                Platform platform);
+        BatchDelivery create(OwnedPartition partition, ChildFilter childFilter, CursorState cursorState);
     }
 
     /**

@@ -26,48 +26,27 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The type is tested before an upcaster runs, so a failing upcaster or an unknown revision affects only the children
  * that subscribe to the type.
+ *
+ * @param pathFilter supplies all filters on the delivery path, for records that a rebuild parked and that did not pass the
+ *     parents
+ * @param isBackfill whether the records come from a rebuild
+ * @param isForwarding whether the child publishes to a stream, and so needs payloads only for its filter
+ * @param tombstoneRouter passes the tombstones of erased entities that the child may hold
+ * @param slice a slice of the worker; each filtering gets a new one, which can end it between two records
  */
-public final class ChildFilterRunner {
+public record ChildFilterRunner(
+        ChildFilter childFilter,
+        Supplier<ChildFilter> pathFilter,
+        ProjectionInvoker projectionInvoker,
+        boolean isBackfill,
+        Upcasters upcasters,
+        boolean isForwarding,
+        @Nullable ChildTombstoneRouter tombstoneRouter,
+        RejectionGuard rejectionGuard,
+        TimeSlice slice) {
 
-    private final ChildFilter childFilter;
-    private final Supplier<ChildFilter> pathFilter;
-    private final RejectionGuard rejectionGuard;
-    private final ProjectionInvoker projectionInvoker;
-    private final boolean isBackfill;
-    private final Upcasters upcasters;
-    private final boolean isForwarding;
-    private final @Nullable ChildTombstoneRouter tombstoneRouter;
-    private final TimeSlice slice;
-
-    /**
-     * Creates the filter runner of a partition.
-     *
-     * @param pathFilter supplies all filters on the delivery path, for records that a rebuild parked and that did not pass the
-     *     parents
-     * @param isBackfill whether the records come from a rebuild
-     * @param isForwarding whether the child publishes to a stream, and so needs payloads only for its filter
-     * @param tombstoneRouter passes the tombstones of erased entities that the child may hold
-     * @param slice a slice of the worker; each filtering gets a new one, which can end it between two records
-     */
-    public ChildFilterRunner(
-            ChildFilter childFilter,
-            Supplier<ChildFilter> pathFilter,
-            ProjectionInvoker projectionInvoker,
-            boolean isBackfill,
-            Upcasters upcasters,
-            boolean isForwarding,
-            @Nullable ChildTombstoneRouter tombstoneRouter,
-            RejectionGuard rejectionGuard,
-            TimeSlice slice) {
-        this.slice = slice;
-        this.tombstoneRouter = childFilter.acceptsAll() ? null : tombstoneRouter;
-        this.childFilter = childFilter;
-        this.pathFilter = pathFilter;
-        this.rejectionGuard = rejectionGuard;
-        this.projectionInvoker = projectionInvoker;
-        this.isBackfill = isBackfill;
-        this.upcasters = upcasters;
-        this.isForwarding = isForwarding;
+    public ChildFilterRunner {
+        tombstoneRouter = childFilter.acceptsAll() ? null : tombstoneRouter;
     }
 
     /** A record for which the filter failed, with its index in the input. */
@@ -158,6 +137,13 @@ public final class ChildFilterRunner {
             }
         }
         return new FilterResult(examined, failures, null);
+    }
+
+    /** Forgets what depends on log positions, because the cursor is reloaded. */
+    public void reset() {
+        if (tombstoneRouter != null) {
+            tombstoneRouter.reset();
+        }
     }
 
     private boolean mayExamine(LogRecord record, TimeSlice time) {

@@ -3,17 +3,13 @@ package dev.fanout.internal.delivery;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.Filter;
-import dev.fanout.internal.log.CursorStoreAccess;
-import dev.fanout.internal.log.RecordSourceKind;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.topology.DeclaredFilter;
 import dev.fanout.internal.topology.ErasedTypeMatcher;
 import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Cursors.Aside;
 import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Lease;
 import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.ErasureEvidence.OfChild;
 import java.time.Instant;
@@ -34,11 +30,9 @@ import java.util.stream.Collectors;
  */
 public final class ChildTombstoneRouter {
 
-    private final Attachment attachment;
-    private final CursorStoreAccess<?> storeAccess;
-    private final CursorState<?> cursorState;
+    private final OwnedPartition partition;
+    private final CursorState cursorState;
     private final Upcasters upcasters;
-    private final Platform platform;
     private final String ownFilter;
     private final boolean isQueue;
     private final boolean isExternal;
@@ -64,25 +58,18 @@ public final class ChildTombstoneRouter {
     private Instant trackedSinceByDatabase = Instant.MAX;
 
     public ChildTombstoneRouter(
-            Lease lease,
-            Attachment attachment,
-            ChildSpec<?> spec,
-            CursorStoreAccess<?> storeAccess,
-            CursorState<?> cursorState,
-            Upcasters upcasters,
-            Platform platform) {
-        this.attachment = attachment;
-        this.storeAccess = storeAccess;
+            OwnedPartition partition, ChildSpec<?> spec, CursorState cursorState, Upcasters upcasters) {
+        Attachment attachment = partition.attachment();
+        this.partition = partition;
         this.cursorState = cursorState;
         this.upcasters = upcasters;
-        this.platform = platform;
         this.ownFilter = DeclaredFilter.of(spec).text();
         this.isQueue = spec.kind() == ChildSpec.Kind.QUEUE;
         this.isExternal = spec.projection() != null || attachment.kindChanged();
         // A rename gives the child new leases.
         this.hasUntrackedDeliveries =
-                lease.token() > 1 || !attachment.formerNames().isEmpty();
-        this.trackedSince = platform.nanoTime();
+                partition.lease().token() > 1 || !attachment.formerNames().isEmpty();
+        this.trackedSince = partition.now();
     }
 
     /** Loads the evidence for the tombstones among the records. MUST precede {@link #bypassesFilter}. */
@@ -99,20 +86,20 @@ public final class ChildTombstoneRouter {
             evidence = Map.of();
             return;
         }
-        evidence = storeAccess.erasureEvidence().ofChild(attachment, erased);
+        evidence = partition.store().erasureEvidence().ofChild(partition.attachment(), erased);
         // The cached gates include a checkpoint that is not written yet.
         gated = cursorState.gates(erased).entrySet().stream()
                 .filter(entry -> entry.getValue().version() > 0)
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
-        boolean readsLog = isExternal && storeAccess.source() != RecordSourceKind.HISTORY;
-        Store<?> store = storeAccess.store();
+        boolean readsLog = isExternal && !partition.readsHistory();
+        Store<?> store = partition.store().store();
         if (readsLog && !hasUntrackedDeliveries && store != null) {
-            hasUntrackedDeliveries = ForeignVersionDetector.isRepartitioned(store, attachment);
+            hasUntrackedDeliveries = ForeignVersionDetector.isRepartitioned(store, partition.attachment());
         }
         if (readsLog && hasUntrackedDeliveries) {
-            long elapsed = platform.nanoTime() - trackedSince;
-            trackedSinceByDatabase = storeAccess.clock().get().minusNanos(elapsed);
+            long elapsed = partition.now() - trackedSince;
+            trackedSinceByDatabase = partition.store().clock().get().minusNanos(elapsed);
         }
     }
 
@@ -181,9 +168,9 @@ public final class ChildTombstoneRouter {
     }
 
     /** Call when the cursor is reloaded. It may move back, and positions may then hold other records. */
-    public void reset() {
+    void reset() {
         hasUntrackedDeliveries |= hasAccepted;
-        trackedSince = platform.nanoTime();
+        trackedSince = partition.now();
         declinable.clear();
         declined.clear();
     }

@@ -24,24 +24,20 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Caches what the owner of a partition wrote under its lease: the cursor and the gates.
- *
- * @param <T> the transaction handle of the store
- */
-public final class CursorState<T> {
+/** Caches what the owner of a partition wrote under its lease: the cursor and the gates. */
+public final class CursorState {
 
     private final Lease lease;
     private final Attachment attachment;
     private final int partition;
-    private final Cursors<T> cursors;
+    private final Cursors<?> cursors;
     private final GateCache gates;
 
     private int invalidations;
     private volatile @Nullable Cursor at;
     private volatile long position;
 
-    public CursorState(Lease lease, Attachment attachment, int partition, Cursors<T> cursors, int batchSize) {
+    public CursorState(Lease lease, Attachment attachment, int partition, Cursors<?> cursors, int batchSize) {
         this.lease = lease;
         this.attachment = attachment;
         this.partition = partition;
@@ -97,8 +93,12 @@ public final class CursorState<T> {
                 lease, attachment, partition, from, from.next(to, counts), newer, replaced, parking, forwarded, last);
     }
 
-    /** Builds a {@linkplain GateCommits gate commit}. Any thread may call this while the cursor is loaded. */
-    public Advance gateCommit(Map<Long, Long> newer, Map<Long, Long> replaced, Optional<LogRecord> last) {
+    /** Builds a {@linkplain GateCommits gate commit} up to a record, if any. Thread-safe while the cursor is loaded. */
+    public Advance gateCommit(@Nullable LogRecord newest, long gateBefore, Optional<LogRecord> last) {
+        Map<Long, Long> newer = newest == null
+                ? Map.of()
+                : Map.of(newest.entityNo(), newest.event().version());
+        Map<Long, Long> replaced = newest == null ? Map.of() : Map.of(newest.entityNo(), gateBefore);
         Cursor from = cursor();
         return new Advance(lease, attachment, partition, from, from, newer, replaced, Parking.NONE, List.of(), last);
     }
@@ -117,7 +117,7 @@ public final class CursorState<T> {
     /** Writes a checkpoint and updates the cached state. */
     public void write(Advance checkpoint) {
         writeWithoutCaching(checkpoint);
-        written(checkpoint);
+        written(checkpoint, checkpoint.gates());
     }
 
     /**
@@ -138,11 +138,6 @@ public final class CursorState<T> {
             }
             throw stale;
         }
-    }
-
-    /** Updates the cached state with a committed checkpoint. */
-    public void written(Advance checkpoint) {
-        written(checkpoint, checkpoint.gates());
     }
 
     /** Updates the cached state with a committed checkpoint, and with the versions that were applied since the last one. */

@@ -48,7 +48,7 @@ final class EventLoop {
         this.context = context;
         this.batch = batch;
         this.events = batch.events();
-        this.watchdog = invoker.callWatchdog(batch::elapsedNanos);
+        this.watchdog = invoker.callWatchdog(batch.clock());
     }
 
     /** Runs the loop in one transaction, in which an earlier event may be the cause of an exception. */

@@ -32,10 +32,10 @@ public record ExternalDelivery(
             return DeliveryResult.NOT_CALLED;
         }
         ForeignVersionDetector.Conflicts found = detector == null ? null : detector.begin(batch.records());
-        Scope scope = new Scope(batch::attempt, found == null ? (event, stored) -> {} : found);
+        Scope scope = new Scope(batch.attempts(), found == null ? (event, stored) -> {} : found);
         DeliveryResult result = batch.isPerEvent()
                 ? new EventLoop(invoker, projection::apply, context, batch).run(scope)
-                : invoker.call(batch.events(), this::applyInContext, scope, batch::elapsedNanos);
+                : invoker.call(batch.events(), this::applyInContext, scope, batch.clock());
         if (found != null) {
             found.end();
         }

@@ -4,7 +4,6 @@ package dev.fanout.internal.delivery;
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
-import dev.fanout.internal.log.RecordSourceKind;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
@@ -26,7 +25,6 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.BooleanSupplier;
 import java.util.function.ObjLongConsumer;
 
 /**
@@ -53,9 +51,7 @@ public final class ForeignVersionDetector {
 
     private final Store<?> store;
     private final Attachment attachment;
-    private final Lease lease;
-    private final BooleanSupplier owned;
-    private final boolean readsLog;
+    private final OwnedPartition partition;
     private final boolean isFirstOwner;
     private final long startedAt;
 
@@ -68,15 +64,12 @@ public final class ForeignVersionDetector {
     private Instant newestDelivered = Instant.MIN;
 
     /** Creates the detector of one partition. */
-    public ForeignVersionDetector(
-            Store<?> store, RecordSourceKind source, Attachment attachment, Lease lease, BooleanSupplier owned) {
+    public ForeignVersionDetector(Store<?> store, OwnedPartition partition) {
         this.store = store;
-        this.attachment = attachment;
-        this.lease = lease;
-        this.owned = owned;
-        this.readsLog = source != RecordSourceKind.HISTORY;
+        this.attachment = partition.attachment();
+        this.partition = partition;
         // A reattachment or an in-place rebuild raises the token. A new name or generation has new leases.
-        this.isFirstOwner = lease.token() == 1
+        this.isFirstOwner = partition.lease().token() == 1
                 && attachment.generation() == 0
                 && attachment.formerNames().isEmpty();
         this.startedAt = store.platform().nanoTime();
@@ -105,7 +98,7 @@ public final class ForeignVersionDetector {
 
         void end() {
             // A former owner conflicts with its successor's writes, and could report a store that was reset since.
-            if (!received.isEmpty() && owned.getAsBoolean()) {
+            if (!received.isEmpty() && partition.isHeld()) {
                 ended.add(this);
             }
         }
@@ -156,7 +149,7 @@ public final class ForeignVersionDetector {
             if (higher) {
                 withHigherVersion.add(conflict);
             }
-            boolean isNew = readsLog
+            boolean isNew = !partition.readsHistory()
                     && !event.replayed()
                     && !event.erased()
                     && original.occurredAt().isAfter(newestBefore);
@@ -225,6 +218,7 @@ public final class ForeignVersionDetector {
 
     private void report(Conflict conflict) {
         Event event = conflict.event();
+        Lease lease = partition.lease();
         if (store.leases().survey().leases().stream()
                 .noneMatch(held -> held.resource().equals(lease.resource()) && held.token() == lease.token())) {
             return; // a restore or a takeover has raised the token, and this node has not noticed yet

@@ -9,9 +9,8 @@ import dev.fanout.spi.Cursors;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.internal.engine.SerialDelivery;
+import dev.fanout.spi.internal.engine.DeliveryTransaction;
 import dev.fanout.spi.internal.engine.SharedTransaction;
-import dev.fanout.spi.internal.engine.TimedDelivery;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> the transaction handle of the store
  * @param context opened around the transaction; all events of a batch then have one tenant
- * @param serial whether each transaction is a {@link SerialDelivery}
+ * @param serial whether each transaction waits for the child's others, in all processes
+ * @param onConflict records that events could not share a transaction
  */
 public record TransactionalDelivery<T>(
         String child,
@@ -38,7 +38,8 @@ public record TransactionalDelivery<T>(
         ProjectionInvoker invoker,
         Cursors<T> cursors,
         @Nullable DeliveryContext context,
-        boolean serial)
+        boolean serial,
+        Runnable onConflict)
         implements BatchDelivery {
 
     @Override
@@ -60,61 +61,61 @@ public record TransactionalDelivery<T>(
     private final class Attempt {
         private final Batch batch;
         private DeliveryResult result = DeliveryResult.NOT_CALLED;
-        private @Nullable Advance checkpoint;
+        private @Nullable Commit commit;
 
         Attempt(Batch batch) {
             this.batch = batch;
         }
 
         DeliveryResult run() throws Exception {
-            batch.prepareCheckpoint();
+            CommitBuilder commits = batch.prepareCommit().get();
             boolean committed;
             try {
-                Cursors.Delivery<T> work =
-                        serial ? new SerialDelivery<T>(this::apply, batch.slice()::mayStart) : this::apply;
-                committed = cursors.advance(child, new TimedDelivery<>(work, invoker.timeout));
+                Cursors.Delivery<T> work = tx -> apply(tx, commits);
+                committed = cursors.advance(
+                        child, new DeliveryTransaction<>(work, invoker.timeout, serial, batch.slice()::mayStart));
             } catch (StoreUnavailableException | FencedException | ForgottenException known) {
                 throw known;
             } catch (RuntimeException failure) {
-                if (checkpoint == null) {
+                if (commit == null) {
                     throw failure;
                 }
-                verifyCheckpointWritable(failure);
+                verifyCheckpointWritable(commits, failure);
                 return DeliveryResult.failed(failure);
             }
-            if (committed && checkpoint != null) {
-                batch.committed(checkpoint);
-            } else if (checkpoint != null) {
-                batch.conflicted();
+            if (committed && commit != null) {
+                commit.onCommit().accept(commit.advance());
+            } else if (commit != null) {
+                onConflict.run();
             }
             return committed || result.failure() != null ? result : DeliveryResult.NOT_CALLED;
         }
 
-        private @Nullable Advance apply(T tx) throws Exception {
+        private @Nullable Advance apply(T tx, CommitBuilder commits) throws Exception {
             // The wait for the connection may have been long.
             if (!batch.slice().mayStart()) {
                 return null;
             }
             ProjectionInvoker.ProjectionCall call = some -> projection.apply(some, tx);
-            ProjectionInvoker.Scope scope = new ProjectionInvoker.Scope(batch::attempt, (event, stored) -> {});
+            ProjectionInvoker.Scope scope = new ProjectionInvoker.Scope(batch.attempts(), (event, stored) -> {});
             result = batch.isPerEvent()
                     ? new EventLoop(invoker, call, null, batch).runIn(tx, scope)
-                    : invoker.call(batch.events(), call, scope, batch::elapsedNanos);
+                    : invoker.call(batch.events(), call, scope, batch.clock());
             if (tx instanceof SharedTransaction shared && shared.hasConflict()) {
                 result = DeliveryResult.NOT_CALLED;
-                batch.conflicted();
+                onConflict.run();
             } else if (result.failure() == null) {
-                checkpoint = batch.checkpoint(result.outcomes());
+                commit = commits.build(result.outcomes());
             }
-            return checkpoint;
+            return commit == null ? null : commit.advance();
         }
 
         /** Writes a checkpoint without the events. Throws if that fails too, since the events are then not the cause. */
-        private void verifyCheckpointWritable(RuntimeException lateFailure) {
+        private void verifyCheckpointWritable(CommitBuilder commits, RuntimeException lateFailure) {
             try {
-                Advance withoutEvents = batch.checkpoint(List.of());
-                cursors.advance(withoutEvents);
-                batch.committed(withoutEvents);
+                Commit withoutEvents = commits.build(List.of());
+                cursors.advance(withoutEvents.advance());
+                withoutEvents.onCommit().accept(withoutEvents.advance());
             } catch (StoreUnavailableException | FencedException | ForgottenException known) {
                 throw known;
             } catch (RuntimeException checkpointFailure) {

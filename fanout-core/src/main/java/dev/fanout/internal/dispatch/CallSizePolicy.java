@@ -42,7 +42,7 @@ public final class CallSizePolicy {
     }
 
     /** Returns whether the last call shows the handler to be slow. Any thread may call this. */
-    public boolean isSlow() {
+    boolean isSlow() {
         return nanosPerEvent > SLOW_BATCH_NANOS / memoryBudget.maxBatchRecords();
     }
 

@@ -111,12 +111,12 @@ public final class CheckpointContent {
     }
 
     /** Returns the checkpoint for the store, which must find {@code last} in the log. Runs no query. */
-    public Advance toAdvance(CursorState<?> state, List<Forward> forwarded, Optional<LogRecord> last) {
+    public Advance toAdvance(CursorState state, List<Forward> forwarded, Optional<LogRecord> last) {
         return state.checkpoint(position, counts, gates, replacedGates, parking, forwarded, last);
     }
 
     /** Like {@link #toAdvance}, if the calls have stored their gates. The checkpoint confirms all gates that it relies on. */
-    public Advance toConfirmingAdvance(CursorState<?> state, Optional<LogRecord> last) {
+    public Advance toConfirmingAdvance(CursorState state, Optional<LogRecord> last) {
         Map<Long, Long> confirmed = new HashMap<>(usedGates);
         gates.forEach((entity, version) -> confirmed.merge(entity, version, Math::max));
         return state.checkpoint(position, counts, confirmed, confirmed, parking, List.of(), last);

@@ -53,9 +53,9 @@ public final class Dispatcher {
      */
     public record Target(int threads, boolean oneTenant, boolean rollsBack, boolean oneEvent) {
 
-        /** Returns whether a call can have several entities. With several threads, those would wait for each other. */
-        public boolean spansEntities() {
-            return threads == 1;
+        /** Returns whether calls run beside each other and the worker's steps. Each then has a single entity. */
+        public boolean isConcurrent() {
+            return threads > 1;
         }
     }
 
@@ -121,10 +121,10 @@ public final class Dispatcher {
             Call.Kind kind = turn == Turn.RETRY ? Call.Kind.RETRY : kindOfFirstAttempt();
             Call call = new Call(
                     kind, isolated.getAsBoolean(), now, retryTracker.health().failureSequence());
-            boolean single = call.isIsolated() || target.oneEvent() || (perEvent && !target.spansEntities());
+            boolean single = call.isIsolated() || target.oneEvent() || (perEvent && target.isConcurrent());
             int limit = single ? 1 : Math.min(permits, sizer.events(perEvent, isShared));
             if (turn == Turn.RETRY) {
-                takeRetries(call, limit, perEvent || !target.spansEntities() ? 1 : budget.retriesPerCall());
+                takeRetries(call, limit, perEvent || target.isConcurrent() ? 1 : budget.retriesPerCall());
             } else {
                 takeFirstAttempts(call, limit);
             }
@@ -181,7 +181,7 @@ public final class Dispatcher {
         trailingTenant = null;
         EntityQueue entity =
                 sampledLast ? window.ready.sample(samples++) : owed != null ? owed : window.ready.next(null);
-        if (entity != null && (sampledLast || !target.spansEntities())) {
+        if (entity != null && (sampledLast || target.isConcurrent())) {
             takeRun(call, entity, sampledLast ? 1 : limit);
             window.ready.served(entity);
             return;
@@ -410,6 +410,15 @@ public final class Dispatcher {
         synchronized (window) {
             return Math.max(2 * target.threads(), Math.min(256, Math.max(8, budget.retriesPerCall())));
         }
+    }
+
+    public Target target() {
+        return target;
+    }
+
+    /** Returns whether the last call shows the handler to be slow. */
+    public boolean isSlow() {
+        return sizer.isSlow();
     }
 
     /** Returns whether so few entities are ready that a thread may have to wait. */

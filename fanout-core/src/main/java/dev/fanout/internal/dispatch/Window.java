@@ -478,6 +478,16 @@ public final class Window {
         return ready.entities() + retries.size();
     }
 
+    /** Returns the most events that calls can get from the window. */
+    public synchronized int deliverable() {
+        return latestOnly ? callable() : unsettled;
+    }
+
+    /** Returns whether an entity's newest event supersedes its earlier ones. */
+    public boolean isLatestOnly() {
+        return latestOnly;
+    }
+
     /** Returns the number of ready retries that are not parked, which parked ones must not crowd out. */
     public synchronized int retriesFromLog() {
         return (int) retries.stream()

@@ -20,6 +20,7 @@ import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.engine.PeriodicWork;
+import dev.fanout.spi.internal.engine.SerialProjection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -116,7 +117,8 @@ final class ChildRuntimeCache<T> {
                 DeliveryInterceptorDecorator.child(engineConfig.fanoutInterceptorChain(), generationSpec, false),
                 DeliveryInterceptorDecorator.child(engineConfig.fanoutInterceptorChain(), generationSpec, true),
                 engineConfig.deliveryContext(spec.name()),
-                engineConfig.periodicWork().getOrDefault(spec.name(), PeriodicWork.NONE));
+                engineConfig.periodicWork().getOrDefault(spec.name(), PeriodicWork.NONE),
+                SerialProjection.isDeclaredBy(generationSpec));
     }
 
     /** Forwarded events reach the outbox with the checkpoint, so the local relay is woken without a notification. */

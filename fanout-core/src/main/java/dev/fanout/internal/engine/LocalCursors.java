@@ -7,6 +7,7 @@ import dev.fanout.internal.cursor.BarrierWorker;
 import dev.fanout.internal.cursor.ChildRuntime;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.cursor.CursorWorker;
+import dev.fanout.internal.cursor.PartitionDelivery;
 import dev.fanout.internal.cursor.PeriodicWorker;
 import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
@@ -36,7 +37,7 @@ final class LocalCursors<T> {
     private final ChildRuntimeCache<T> childRuntimeCache;
     private final RebuildWorkerFactory<T> rebuilds;
     private final PromotionWitness witness;
-    private final Map<String, CursorWorker<T>> cursors = new ConcurrentHashMap<>();
+    private final Map<String, CursorWorker> cursors = new ConcurrentHashMap<>();
     private final Map<String, PeriodicWorker> periodicWorkers = new ConcurrentHashMap<>();
     private volatile CursorContext context;
     private volatile boolean listening;
@@ -63,14 +64,14 @@ final class LocalCursors<T> {
         }
         ChildRuntime<T> childRuntime = childRuntimeCache.of(child);
         RunnerReference runnerReference = new RunnerReference();
-        CursorWorker<T> worker = new CursorWorker<>(
-                lease,
-                child.attachment(),
-                child.partition(),
-                cursorStoreAccess.observedBy(witness.begin(lease, child)),
-                childRuntime,
-                context,
-                runnerReference);
+        CursorWorker worker = new PartitionDelivery<>(
+                        lease,
+                        child.attachment(),
+                        child.partition(),
+                        cursorStoreAccess.observedBy(witness.begin(lease, child)),
+                        childRuntime,
+                        context)
+                .createWorker(runnerReference);
         Worker delivery = withPeriodicWork(worker, childRuntime.periodicWork(), lease, child, runnerReference::signal);
         WorkerRunner workerRunner = node.runner(
                 rebuilds.withBackfill(delivery, lease, child, childRuntime, context, runnerReference, node.layout()));
@@ -126,7 +127,7 @@ final class LocalCursors<T> {
     void ended(Lease lease) {
         witness.ended(lease);
         periodicWorkers.remove(lease.resource());
-        CursorWorker<T> worker = cursors.remove(lease.resource());
+        CursorWorker worker = cursors.remove(lease.resource());
         if (worker != null) {
             logCache().remove(worker);
         }
@@ -166,7 +167,7 @@ final class LocalCursors<T> {
     void connected() {
         listening = true;
         periodicWorkers.values().forEach(PeriodicWorker::wake);
-        for (CursorWorker<T> worker : cursors.values()) {
+        for (CursorWorker worker : cursors.values()) {
             worker.invalidate();
             worker.setTrusted(true);
         }
@@ -174,7 +175,7 @@ final class LocalCursors<T> {
 
     void disconnected() {
         listening = false;
-        for (CursorWorker<T> worker : cursors.values()) {
+        for (CursorWorker worker : cursors.values()) {
             worker.setTrusted(false);
             worker.invalidate();
         }
@@ -183,10 +184,10 @@ final class LocalCursors<T> {
     /** Reports each cursor's lag, and passes on the requests and log heads whose notifications may have been lost. */
     void onSurvey(Survey survey, List<Node> alive, long self) {
         witness.onSurvey(survey, alive, self);
-        for (CursorWorker<T> worker : cursors.values()) {
+        for (CursorWorker worker : cursors.values()) {
             StreamPartition partition = worker.partition();
             long behind = survey.heads().getOrDefault(partition, 0L) - worker.position();
-            node.config().listener().lag(worker.child(), partition.partition(), Math.max(0, behind));
+            node.config().listener().lag(worker.attachment().child(), partition.partition(), Math.max(0, behind));
             worker.setSealedSet(
                     survey.layout().barriers().getOrDefault(worker.attachment().no(), -1));
             if (survey.asked().contains(new Asked(worker.attachment().no(), partition.partition()))) {

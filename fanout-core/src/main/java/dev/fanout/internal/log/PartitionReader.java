@@ -9,6 +9,7 @@ import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.LogHeads;
+import dev.fanout.spi.internal.LogProbes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -31,6 +32,7 @@ public final class PartitionReader {
     private final Duration delay;
     private final Log log;
     private final Optional<LogHeads> logHeads;
+    private final Supplier<Optional<LogProbes>> probes;
     private final LogCache logCache;
     private final ReplayedRecordMarker replayedRecordMarker;
     private final Supplier<Instant> clock;
@@ -59,6 +61,7 @@ public final class PartitionReader {
         this.delay = attachment.delay();
         this.log = cursorStoreAccess.log();
         this.logHeads = cursorStoreAccess.logHeads();
+        this.probes = cursorStoreAccess::logProbes;
         this.logCache = logCache;
         this.clock = cursorStoreAccess.clock();
         this.onRead = cursorStoreAccess.onRead();
@@ -120,8 +123,31 @@ public final class PartitionReader {
         }
     }
 
+    /** Returns whether the stored log has no due record from a position on. */
+    public boolean endsAt(long position) {
+        return readLog(position, 1, 1).records().isEmpty();
+    }
+
+    /**
+     * Finds the end of an earlier page that the log no longer holds. The store verifies only one record. If a server crash
+     * undid a publication between two reads, the last record is valid, but undelivered events may hold the positions of
+     * the earlier page.
+     */
+    public Optional<LogRecord> findUndone(List<LogRecord> pageEnds) {
+        if (pageEnds.size() < 2 || source.needsVerification() || logCache.isOneRun(partition, pageEnds)) {
+            return Optional.empty();
+        }
+        List<LogRecord> earlier = pageEnds.subList(0, pageEnds.size() - 1);
+        boolean intact = probes.get()
+                .filter(stored -> stored.containsAll(partition, earlier))
+                .isPresent();
+        return intact
+                ? Optional.empty()
+                : earlier.stream().filter(this::isUndone).findFirst();
+    }
+
     /** Returns whether a crash has undone a record's publication. One that retention has removed is not undone. */
-    public boolean isUndone(LogRecord record) {
+    private boolean isUndone(LogRecord record) {
         List<LogRecord> stored =
                 log.read(partition, record.position(), 1, 1, Duration.ZERO).records();
         return stored.isEmpty()

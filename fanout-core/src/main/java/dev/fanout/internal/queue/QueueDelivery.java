@@ -58,7 +58,7 @@ final class QueueDelivery<T> implements BatchDelivery {
     private final QueueDeliveryFactory deliveryFactory;
     private final IndexedInstanceCache instanceCache;
     private final ChildFilter childFilter;
-    private final CursorState<T> cursorState;
+    private final CursorState cursorState;
     private final CursorStoreAccess<T> cursorStoreAccess;
     private final Queues queues;
     private final Platform platform;
@@ -84,7 +84,7 @@ final class QueueDelivery<T> implements BatchDelivery {
             QueueDeliveryFactory deliveryFactory,
             ChildFilter childFilter,
             TimeSlice slice,
-            CursorState<T> cursorState,
+            CursorState cursorState,
             CursorStoreAccess<T> cursorStoreAccess,
             Platform platform) {
         this.deliveryFactory = deliveryFactory;
@@ -145,8 +145,7 @@ final class QueueDelivery<T> implements BatchDelivery {
         EnqueuePlan enqueuePlan = newPlan(ChildFilter.ALL);
         DeliveryResult deliveryResult = new DeliveryResult(fanOut(batch.records(), enqueuePlan), false);
         if (deliveryResult.acknowledged() > 0) {
-            batch.prepareCheckpoint();
-            write(batch, deliveryResult.outcomes(), enqueuePlan);
+            write(batch.prepareCommit().get(), deliveryResult.outcomes(), enqueuePlan);
         }
         return deliveryResult;
     }
@@ -182,13 +181,14 @@ final class QueueDelivery<T> implements BatchDelivery {
                 .toList();
     }
 
-    private void write(Batch batch, List<Outcome> outcomes, EnqueuePlan enqueuePlan) {
+    private void write(CommitBuilder commits, List<Outcome> outcomes, EnqueuePlan enqueuePlan) {
         List<Item> last = writeAllButLastChunk(enqueuePlan.items());
-        Advance moving = batch.checkpoint(outcomes);
+        Commit commit = commits.build(outcomes);
+        Advance moving = commit.advance();
         Advance step = moving.enqueueing(new Enqueued(
                 last, enqueuePlan.laggingAtMost(moving.to().position()), Set.of(), enqueuePlan.blocks(), Map.of()));
         cursorState.writeWithoutCaching(step);
-        batch.committed(step);
+        commit.onCommit().accept(step);
         written(step, enqueuePlan);
     }
 

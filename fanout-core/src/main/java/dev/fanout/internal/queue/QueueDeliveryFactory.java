@@ -5,15 +5,14 @@ import dev.fanout.FanoutListener;
 import dev.fanout.Settings;
 import dev.fanout.internal.delivery.BatchDelivery;
 import dev.fanout.internal.delivery.CursorState;
+import dev.fanout.internal.delivery.OwnedPartition;
 import dev.fanout.internal.delivery.TimeSlice;
-import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Platform;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -39,12 +38,13 @@ public record QueueDeliveryFactory(
         implements BatchDelivery.Factory {
 
     @Override
-    public <T> BatchDelivery create(
-            ChildFilter childFilter,
-            CursorState<T> cursorState,
-            CursorStoreAccess<T> cursorStoreAccess,
-            TimeSlice slice,
-            Platform platform) {
-        return new QueueDelivery<>(this, childFilter, slice, cursorState, cursorStoreAccess, platform);
+    public BatchDelivery create(OwnedPartition partition, ChildFilter childFilter, CursorState cursorState) {
+        return new QueueDelivery<>(
+                this,
+                childFilter,
+                partition.slice(TimeSlice.LENGTH),
+                cursorState,
+                partition.store(),
+                partition.platform());
     }
 }

@@ -3,10 +3,17 @@ package dev.fanout.internal.rebuild;
 
 import dev.fanout.EntityRef;
 import dev.fanout.spi.Cursors;
+import dev.fanout.spi.Cursors.Advance;
+import dev.fanout.spi.Cursors.Aside;
+import dev.fanout.spi.Cursors.Counts;
+import dev.fanout.spi.Cursors.Cursor;
+import dev.fanout.spi.Cursors.Earlier;
+import dev.fanout.spi.Cursors.Gate;
+import dev.fanout.spi.Cursors.Parking;
 import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.internal.GateCommits;
-import dev.fanout.spi.internal.engine.TimedDelivery;
+import dev.fanout.spi.internal.engine.DeliveryTransaction;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -113,7 +120,8 @@ final class BackfillCheckpointAdapter<T> implements Cursors<T> {
             steps[1] = step == null ? null : written(step);
             return steps[1];
         };
-        boolean committed = cursors.advance(child, TimedDelivery.rewrap(delivery, adapted));
+        boolean committed =
+                cursors.advance(child, DeliveryTransaction.of(delivery).withWork(adapted));
         if (committed) {
             committed(steps[0], steps[1]);
         }

@@ -6,6 +6,7 @@ import dev.fanout.Settings;
 import dev.fanout.internal.cursor.ChildRuntime;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.cursor.CursorWorker;
+import dev.fanout.internal.cursor.PartitionDelivery;
 import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.runtime.LeaseGuard;
@@ -52,7 +53,7 @@ public final class PartitionBackfill<T> {
     private final BackfillCheckpointAdapter<T> cursors;
     private final CompactionCheck compactionCheck;
     private final LogCache logCache;
-    private final CursorWorker<T> worker;
+    private final CursorWorker worker;
     private final ErasureEvidence erasureEvidence;
     private final Log log;
     private final AtomicLong erasures;
@@ -110,14 +111,15 @@ public final class PartitionBackfill<T> {
                 compactionCheck);
         this.cursors = new BackfillCheckpointAdapter<>(store.cursors(), reader, compactionCheck);
         this.logCache = new LogCache(cursorContext.settings());
-        this.worker = new CursorWorker<>(
-                lease,
-                backfillTarget.attachment(),
-                backfillTarget.partition(),
-                CursorStoreAccess.of(store).paged(reader, cursors),
-                childRuntime.calling(ObservedProjection.wrap(childRuntime.intercepted(), compactionCheck::onOutcome)),
-                cursorContext.with(logCache, withFastRetries(cursorContext.settings())),
-                handle);
+        this.worker = new PartitionDelivery<>(
+                        lease,
+                        backfillTarget.attachment(),
+                        backfillTarget.partition(),
+                        CursorStoreAccess.of(store).paged(reader, cursors),
+                        childRuntime.calling(
+                                ObservedProjection.wrap(childRuntime.intercepted(), compactionCheck::onOutcome)),
+                        cursorContext.with(logCache, withFastRetries(cursorContext.settings())))
+                .createWorker(handle);
     }
 
     private static BackfillCutoff backfillCutoff(BackfillTarget backfillTarget, Store<?> store) {

@@ -6,6 +6,7 @@ import dev.fanout.Event;
 import dev.fanout.internal.cursor.ChildRuntime;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.cursor.CursorWorker;
+import dev.fanout.internal.cursor.PartitionDelivery;
 import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.runtime.NextStep;
@@ -33,12 +34,12 @@ final class ShadowCursorWorker implements Worker {
 
     private static final long REQUEST_POLL_INTERVAL = Duration.ofSeconds(1).toNanos();
 
-    private final CursorWorker<?> worker;
+    private final CursorWorker worker;
     private final LogCache logCache;
     private final Platform platform;
     private long requestsPolledAt;
 
-    private ShadowCursorWorker(CursorWorker<?> worker, LogCache logCache, Platform platform) {
+    private ShadowCursorWorker(CursorWorker worker, LogCache logCache, Platform platform) {
         this.platform = platform;
         this.requestsPolledAt = platform.nanoTime();
         this.worker = worker;
@@ -57,14 +58,14 @@ final class ShadowCursorWorker implements Worker {
                 store.cursors(),
                 backfillTarget.serving(),
                 backfillTarget.rebuild().effects());
-        CursorWorker<T> worker = new CursorWorker<>(
-                backfillTarget.lease(),
-                backfillTarget.attachment(),
-                backfillTarget.partition(),
-                CursorStoreAccess.of(store).paged(log, store.cursors()),
-                childRuntime,
-                cursorContext.with(logCache, cursorContext.settings()),
-                handle);
+        CursorWorker worker = new PartitionDelivery<>(
+                        backfillTarget.lease(),
+                        backfillTarget.attachment(),
+                        backfillTarget.partition(),
+                        CursorStoreAccess.of(store).paged(log, store.cursors()),
+                        childRuntime,
+                        cursorContext.with(logCache, cursorContext.settings()))
+                .createWorker(handle);
         return new ShadowCursorWorker(worker, logCache, cursorContext.platform());
     }
 

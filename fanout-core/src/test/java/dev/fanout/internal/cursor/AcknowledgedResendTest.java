@@ -114,8 +114,7 @@ class AcknowledgedResendTest {
         FanoutListener listener = new FanoutListener() {};
         Backoff backoff = new Backoff(fixture.platform, Duration.ofSeconds(1), Duration.ofSeconds(5));
         WorkerRunner[] runner = new WorkerRunner[1];
-        CursorWorker<Object> worker =
-                fixture.worker(settings, Duration.ZERO, projection, listener, () -> runner[0].signal());
+        CursorWorker worker = fixture.worker(settings, Duration.ZERO, projection, listener, () -> runner[0].signal());
         runner[0] = new WorkerRunner(
                 fixture.platform, worker, new DatabaseOutageTracker(fixture.platform, backoff, listener));
         fixture.logCache.add(worker);

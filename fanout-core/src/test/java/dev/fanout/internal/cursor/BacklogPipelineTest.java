@@ -28,7 +28,7 @@ class BacklogPipelineTest {
 
     @Test
     void the_next_read_and_the_checkpoint_run_outside_the_step() throws Exception {
-        CursorWorker<Object> worker = afterFirstBatch(settings);
+        CursorWorker worker = afterFirstBatch(settings);
         assertThat(store.cursors.stored.position()).isZero();
 
         platform.settle();
@@ -42,7 +42,7 @@ class BacklogPipelineTest {
 
     @Test
     void at_most_one_checkpoint_is_unwritten_after_a_step_and_none_after_the_last() throws Exception {
-        CursorWorker<Object> worker = afterFirstBatch(settings);
+        CursorWorker worker = afterFirstBatch(settings);
 
         worker.step();
         assertThat(store.cursors.stored.position()).isEqualTo(4);
@@ -54,7 +54,7 @@ class BacklogPipelineTest {
 
     @Test
     void a_failed_background_checkpoint_is_written_with_the_next_batch() throws Exception {
-        CursorWorker<Object> worker = afterFirstBatch(settings);
+        CursorWorker worker = afterFirstBatch(settings);
         store.cursors.failures = 1;
 
         worker.step();
@@ -69,7 +69,7 @@ class BacklogPipelineTest {
 
     @Test
     void a_worker_at_the_tail_returns_to_a_failed_background_checkpoint() throws Exception {
-        CursorWorker<Object> worker = afterFirstBatch(settings);
+        CursorWorker worker = afterFirstBatch(settings);
         worker.step();
         worker.step();
 
@@ -84,7 +84,7 @@ class BacklogPipelineTest {
 
     @Test
     void a_fenced_worker_records_the_batch_that_it_delivered_during_the_checkpoint() throws Exception {
-        CursorWorker<Object> worker = afterFirstBatch(settings);
+        CursorWorker worker = afterFirstBatch(settings);
         store.cursors.fenced = true;
 
         worker.step();
@@ -97,7 +97,7 @@ class BacklogPipelineTest {
 
     @Test
     void clearing_the_cache_discards_the_records_that_were_read_ahead() throws Exception {
-        CursorWorker<Object> worker = afterFirstBatch(settings);
+        CursorWorker worker = afterFirstBatch(settings);
         platform.settle();
         store.log.records.set(7, record(7, 1, 99));
         logCache.clear();
@@ -125,14 +125,13 @@ class BacklogPipelineTest {
         assertThat(store.log.reads).isOne();
     }
 
-    private CursorWorker<Object> afterFirstBatch(Settings chosen) throws Exception {
+    private CursorWorker afterFirstBatch(Settings chosen) throws Exception {
         store.log.add(12);
         Projection projection = event -> {
             delivered.add(event.version());
             return Outcome.applied();
         };
-        CursorWorker<Object> worker =
-                fixture.worker(chosen, Duration.ZERO, projection, new FanoutListener() {}, () -> {});
+        CursorWorker worker = fixture.worker(chosen, Duration.ZERO, projection, new FanoutListener() {}, () -> {});
         // The first step looks for requests about parked events.
         while (delivered.isEmpty()) {
             worker.step();

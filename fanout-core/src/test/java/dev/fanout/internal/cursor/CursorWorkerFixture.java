@@ -47,44 +47,46 @@ final class CursorWorkerFixture implements LeaseGuard, RetryScheduler {
         memoryBudget = new MemoryBudget(settings);
     }
 
-    CursorWorker<Object> worker(
+    CursorWorker worker(
             Settings settings, Duration delay, Projection projection, FanoutListener listener, Runnable signal) {
         ChildSpec<Object> spec = ChildSpec.<Object>named("search").of("assets").projection(projection);
-        return new CursorWorker<>(
-                new Lease("child/search/0", 1, 1),
-                new Attachment(1, "search", "PLAIN", 1, "e", false, delay),
-                PARTITION,
-                new CursorStoreAccess<>(store.log(), store.cursors(), store.parked(), null, null, RecordSourceKind.LOG),
-                new ChildRuntime<>(
-                        spec,
-                        ChildFilter.ALL,
-                        () -> ChildFilter.ALL,
-                        RejectionGuard.NONE,
-                        Upcasters.NONE,
-                        new ChildHealth(),
-                        null,
-                        null,
-                        0,
-                        spec,
-                        spec,
-                        null,
-                        PeriodicWork.NONE),
-                new CursorContext(
-                        logCache,
-                        memoryBudget,
-                        settings,
-                        listener,
-                        this,
-                        new WaiterRegistry(),
-                        new PartitionFailureBuffer(new WarningThrottle(platform::nanoTime)),
-                        (child, why) -> {},
-                        platform,
-                        new AtomicLong(),
-                        null,
-                        new HandlerTimes(new PoolLimiter(null, platform)),
-                        this,
-                        null),
-                new WorkerHandle() {
+        return new PartitionDelivery<>(
+                        new Lease("child/search/0", 1, 1),
+                        new Attachment(1, "search", "PLAIN", 1, "e", false, delay),
+                        PARTITION,
+                        new CursorStoreAccess<>(
+                                store.log(), store.cursors(), store.parked(), null, null, RecordSourceKind.LOG),
+                        new ChildRuntime<>(
+                                spec,
+                                ChildFilter.ALL,
+                                () -> ChildFilter.ALL,
+                                RejectionGuard.NONE,
+                                Upcasters.NONE,
+                                new ChildHealth(),
+                                null,
+                                null,
+                                0,
+                                spec,
+                                spec,
+                                null,
+                                PeriodicWork.NONE,
+                                false),
+                        new CursorContext(
+                                logCache,
+                                memoryBudget,
+                                settings,
+                                listener,
+                                this,
+                                new WaiterRegistry(),
+                                new PartitionFailureBuffer(new WarningThrottle(platform::nanoTime)),
+                                (child, why) -> {},
+                                platform,
+                                new AtomicLong(),
+                                null,
+                                new HandlerTimes(new PoolLimiter(null, platform)),
+                                this,
+                                null))
+                .createWorker(new WorkerHandle() {
                     @Override
                     public void signal() {
                         signal.run();

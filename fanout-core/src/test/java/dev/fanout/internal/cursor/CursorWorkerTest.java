@@ -182,7 +182,7 @@ class CursorWorkerTest {
     void a_fenced_write_ends_the_work() {
         log.add(3);
         ledger.fenced = true;
-        CursorWorker<Object> worker = start();
+        CursorWorker worker = start();
 
         assertThat(fixture.leaseLost).isTrue();
         assertThat(told).contains("fenced");
@@ -264,7 +264,7 @@ class CursorWorkerTest {
                 .containsExactly(new Aside(1, 1, 0, false), new Aside(1, 2, 2, false));
     }
 
-    private CursorWorker<Object> start() {
+    private CursorWorker start() {
         return start(event -> {
             delivered.add(event.version());
             if (leavesFlag) {
@@ -274,10 +274,10 @@ class CursorWorkerTest {
         });
     }
 
-    private CursorWorker<Object> start(Projection projection) {
+    private CursorWorker start(Projection projection) {
         WorkerRunner[] activity = new WorkerRunner[1];
         Listener listener = new Listener();
-        CursorWorker<Object> worker = fixture.worker(settings, delay, projection, listener, () -> activity[0].signal());
+        CursorWorker worker = fixture.worker(settings, delay, projection, listener, () -> activity[0].signal());
         activity[0] = new WorkerRunner(
                 platform,
                 worker,

@@ -72,7 +72,8 @@ class ProjectionInvokerTest {
                         null,
                         null,
                         null,
-                        null));
+                        null),
+                () -> 0);
     }
 
     @AfterEach

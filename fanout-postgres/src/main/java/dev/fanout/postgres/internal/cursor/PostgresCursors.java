@@ -22,9 +22,8 @@ import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.internal.GateCommits;
-import dev.fanout.spi.internal.engine.SerialDelivery;
+import dev.fanout.spi.internal.engine.DeliveryTransaction;
 import dev.fanout.spi.internal.engine.SharedTransaction;
-import dev.fanout.spi.internal.engine.TimedDelivery;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -220,19 +219,17 @@ public final class PostgresCursors implements Cursors<Connection> {
 
     @Override
     public boolean advance(String child, Delivery<Connection> delivery) throws Exception {
-        TimedDelivery<Connection> timed = delivery instanceof TimedDelivery<Connection> given
-                ? given
-                : new TimedDelivery<>(delivery, storeContext.settings().handlerTimeout());
-        if (!(timed.delivery() instanceof SerialDelivery<Connection> serial)) {
-            return attempt(child, timed);
+        DeliveryTransaction<Connection> transaction = DeliveryTransaction.of(delivery);
+        if (!transaction.serial()) {
+            return attempt(child, transaction);
         }
         // Partitions queue here, and processes in the server.
         Lock turn = connectionLimiter.turn(child);
         turn.lockInterruptibly();
         try {
-            while (serial.mayStart().getAsBoolean()) {
+            while (transaction.mayStart().getAsBoolean()) {
                 try {
-                    return attempt(child, timed);
+                    return attempt(child, transaction);
                 } catch (TurnTimedOut stillBusy) {
                     // The connection and its permit are released, so that other children get them first.
                 }
@@ -243,7 +240,7 @@ public final class PostgresCursors implements Cursors<Connection> {
         }
     }
 
-    private boolean attempt(String child, TimedDelivery<Connection> delivery) throws Exception {
+    private boolean attempt(String child, DeliveryTransaction<Connection> delivery) throws Exception {
         AtomicReference<@Nullable DeadlockGuard> used = new AtomicReference<>();
         connectionLimiter.acquire(child);
         try {
@@ -277,18 +274,18 @@ public final class PostgresCursors implements Cursors<Connection> {
             Connection connection,
             NetworkTimeout limit,
             BackendCancel cancel,
-            TimedDelivery<Connection> delivery,
+            DeliveryTransaction<Connection> delivery,
             AtomicReference<@Nullable DeadlockGuard> used)
             throws Exception {
         limit.useForEngine();
         DeadlockGuard guard = new DeadlockGuard(storeContext, platform, connection, cancel);
         used.set(guard);
-        boolean serial = delivery.delivery() instanceof SerialDelivery;
+        boolean serial = delivery.serial();
         try (NamedStatement begin = serial
                 ? statements.prepare(connection, "cursor/begin-delivery", "cursor/try-turn")
                 : statements.prepare(connection, "cursor/begin-delivery")) {
             begin.add(storeContext.idleTimeout())
-                    .add((int) Math.min(Integer.MAX_VALUE, TimeUnit.MILLISECONDS.convert(delivery.timeout()) / 2));
+                    .add((int) Math.min(Integer.MAX_VALUE, TimeUnit.MILLISECONDS.convert(timeoutOf(delivery)) / 2));
             if (serial) {
                 begin.add(child);
             }
@@ -305,7 +302,7 @@ public final class PostgresCursors implements Cursors<Connection> {
                 guard.begin(backend, deadlockTimeout);
             }
         }
-        Duration handlerTimeout = delivery.timeout();
+        Duration handlerTimeout = timeoutOf(delivery);
         limit.useForApplication(handlerTimeout);
         // An interrupted call gets one more lease to return before it loses its locks.
         Duration longest = handlerTimeout
@@ -328,6 +325,11 @@ public final class PostgresCursors implements Cursors<Connection> {
         return true;
     }
 
+    private Duration timeoutOf(DeliveryTransaction<?> delivery) {
+        return Objects.requireNonNullElse(
+                delivery.timeout(), storeContext.settings().handlerTimeout());
+    }
+
     private void awaitTurn(String child, Connection connection, NetworkTimeout limit)
             throws SQLException, TurnTimedOut {
         try (NamedStatement wait = statements.prepare(connection, "cursor/await-turn", "cursor/try-turn")) {
@@ -345,7 +347,7 @@ public final class PostgresCursors implements Cursors<Connection> {
             BackendCancel cancel,
             TransactionKeepAlive keepAlive,
             DeadlockGuard guard,
-            TimedDelivery<Connection> delivery) {
+            DeliveryTransaction<Connection> delivery) {
         return new InterceptorManagedTransaction.Steps() {
             private @Nullable Advance advance;
 
@@ -357,7 +359,7 @@ public final class PostgresCursors implements Cursors<Connection> {
             @Override
             public void beforeCommit() {
                 if (!GateCommits.isGateCommit(Objects.requireNonNull(advance))) {
-                    writeCheckpoint(connection, limit, keepAlive, advance, delivery.timeout());
+                    writeCheckpoint(connection, limit, keepAlive, advance, timeoutOf(delivery));
                 }
                 guard.close();
                 if (guard.hasConflict()) {
@@ -370,14 +372,14 @@ public final class PostgresCursors implements Cursors<Connection> {
             @Override
             public void commit(Connection tx) throws SQLException {
                 if (GateCommits.isGateCommit(Objects.requireNonNull(advance))) {
-                    writeCheckpoint(tx, limit, keepAlive, advance, delivery.timeout());
+                    writeCheckpoint(tx, limit, keepAlive, advance, timeoutOf(delivery));
                 }
                 tx.commit(); // After a gate commit, the driver sends nothing.
             }
 
             @Override
             public void afterCommit() {
-                limit.useForApplication(delivery.timeout());
+                limit.useForApplication(timeoutOf(delivery));
             }
         };
     }

@@ -9,7 +9,7 @@ import dev.fanout.Fanout;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.PgBouncer;
 import dev.fanout.spi.Cursors;
-import dev.fanout.spi.internal.engine.SerialDelivery;
+import dev.fanout.spi.internal.engine.DeliveryTransaction;
 import dev.fanout.spi.internal.engine.SharedTransaction;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -80,7 +80,7 @@ class SerialDeliveryTest {
         Cursors<Connection> other = process(database.jdbcUrl());
         holder.advance(
                 "count",
-                new SerialDelivery<>(
+                serial(
                         tx -> {
                             submit(other, "count", () -> attempts.incrementAndGet() == 1);
                             joinWaiters();
@@ -102,7 +102,7 @@ class SerialDeliveryTest {
         Cursors<Connection> other = process(url);
         holder.advance(
                 "count",
-                new SerialDelivery<>(
+                serial(
                         tx -> {
                             SharedTransaction shared = (SharedTransaction) tx;
                             shared.mayAddEvent();
@@ -133,7 +133,7 @@ class SerialDeliveryTest {
             }
             return null;
         };
-        waiters.add(threads.submit(() -> process.advance(child, new SerialDelivery<>(delivery, mayStart))));
+        waiters.add(threads.submit(() -> process.advance(child, serial(delivery, mayStart))));
     }
 
     private void joinWaiters() throws Exception {
@@ -153,5 +153,9 @@ class SerialDeliveryTest {
         opened.push(Fanout.builder(store).stream("orders", stream -> stream.entities("order"))
                 .build());
         return store.cursors();
+    }
+
+    private static Cursors.Delivery<Connection> serial(Cursors.Delivery<Connection> work, BooleanSupplier mayStart) {
+        return new DeliveryTransaction<>(work, null, true, mayStart);
     }
 }

@@ -128,14 +128,14 @@ enum BrokenEngine {
 
     REJECTION_RETRIED(
             "a schedule retries an event that the projection rejected on its redelivery",
-            "dev.fanout.internal.cursor.CursorFailures",
-            "!delivery.policy.isPermanent(failure),",
-            "culprit.isRedelivery() || !delivery.policy.isPermanent(failure),",
+            "dev.fanout.internal.cursor.EntityParking",
+            "!policy.isPermanent(failure),",
+            "culprit.isRedelivery() || !policy.isPermanent(failure),",
             Use.RETRY_SCHEDULES),
     NETWORK_ERROR_NOT_RETRIED(
             "an entity that is parked for a network error waits for an operator",
-            "dev.fanout.internal.cursor.CursorFailures",
-            "delivery.policy.isRetriedAutomatically(failure));",
+            "dev.fanout.internal.cursor.EntityParking",
+            "policy.isRetriedAutomatically(failure));",
             "false);",
             Use.RETRY_SCHEDULES),
     ITEM_FAILURE_HIDDEN(

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.cursor;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.Outcome;
+import dev.fanout.internal.delivery.BatchDelivery;
+import dev.fanout.internal.delivery.DeliveryResult;
+import dev.fanout.internal.delivery.OwnedPartition;
+import dev.fanout.internal.delivery.ProjectionInvoker;
+import dev.fanout.internal.dispatch.Call;
+import dev.fanout.internal.dispatch.Dispatcher;
+import dev.fanout.internal.runtime.CallWatchdog;
+import dev.fanout.internal.runtime.MdcScope;
+import dev.fanout.internal.runtime.PoolLimiter;
+import dev.fanout.internal.topology.LazyGenerationProjection;
+import dev.fanout.spi.internal.BatchMethod;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+
+/** Executes one {@link Call} on the current thread, and hands its result to the {@link Dispatcher}. Thread-safe. */
+record CallExecutor(
+        OwnedPartition partition,
+        ChildSpec<?> spec,
+        BatchDelivery delivery,
+        ProjectionInvoker invoker,
+        Dispatcher dispatcher,
+        CursorCheckpointer checkpointer,
+        CrashGuard crashGuard,
+        PoolLimiter.Caller pool,
+        CursorReporter reporter) {
+
+    /** What the projection takes. Until that is known, it gets batches. */
+    enum Input {
+        UNKNOWN,
+        BATCHES,
+        SINGLE_EVENTS
+    }
+
+    /** Asking may create a bean or open a generation, so it waits for the first due event and has a timeout. */
+    Input askInput() {
+        Object projection = LazyGenerationProjection.projectionOf(spec);
+        if (projection == null || !partition.mayCall()) {
+            return Input.UNKNOWN;
+        }
+        try (CallWatchdog watchdog = invoker.callWatchdog()) {
+            watchdog.begin();
+            try {
+                boolean batches = BatchMethod.takesBatches(projection, spec.transactional() != null);
+                return batches ? Input.BATCHES : Input.SINGLE_EVENTS;
+            } catch (Throwable unopened) {
+                return Input.UNKNOWN; // The batch method tries again, and reports the failure.
+            } finally {
+                watchdog.endUntimed();
+            }
+        }
+    }
+
+    /**
+     * Delivers a call's events for about {@code nanos}. The caller MUST then {@link #complete} the call.
+     *
+     * @throws Exception if the store fails; a failure of the projection is a result
+     */
+    DeliveryResult deliver(Call call, Input input, long nanos, Consumer<Exception> onStoreFailure) throws Exception {
+        Outcome filterFailure = call.filterFailure();
+        if (filterFailure != null) {
+            return new DeliveryResult(List.of(filterFailure), false);
+        }
+        boolean perEvent = input == Input.SINGLE_EVENTS;
+        return crashGuard.run(call, perEvent, () -> invoke(call, perEvent, nanos), onStoreFailure);
+    }
+
+    private DeliveryResult invoke(Call call, boolean perEvent, long nanos) throws Exception {
+        Function<LongSupplier, BatchDelivery.Batch> batch = clock -> new BatchDelivery.Batch(
+                call.records(),
+                perEvent,
+                event -> dispatcher.attempt(call, event),
+                partition.slice(nanos),
+                clock,
+                () -> checkpointer.prepareCommit(call));
+        // Filling a queue or a child stream is the engine's own work.
+        if (LazyGenerationProjection.projectionOf(spec) == null) {
+            return delivery.deliver(batch.apply(partition::now));
+        }
+        MdcScope mdc = new MdcScope();
+        try (PoolLimiter.Call watched = pool.begin()) {
+            return delivery.deliver(batch.apply(watched::elapsedNanos));
+        } finally {
+            mdc.restore();
+        }
+    }
+
+    void complete(Call call, DeliveryResult result) {
+        dispatcher.complete(call, result).ifPresent(reporter::retrySucceeded);
+    }
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.cursor;
+
+import dev.fanout.Outcome;
+import dev.fanout.internal.delivery.OwnedPartition;
+import dev.fanout.internal.dispatch.Call;
+import dev.fanout.internal.dispatch.Dispatcher;
+import dev.fanout.internal.dispatch.Slot;
+import dev.fanout.internal.dispatch.Window;
+import dev.fanout.internal.failure.FailurePolicy;
+import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.spi.Cursors.Blocked;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.internal.ScheduledRetries;
+
+/** Parks the entity of a failed call, and reports it once a checkpoint has stored that. */
+record EntityParking(
+        OwnedPartition partition,
+        Window window,
+        Dispatcher dispatcher,
+        CursorCheckpointer checkpointer,
+        CrashGuard crashGuard,
+        FailurePolicy policy,
+        CursorReporter reporter) {
+
+    private static final SanitizingLogger LOG = SanitizingLogger.of(CursorWorker.class);
+
+    /** Parks an entity, or keeps it parked. {@code request} is the number of the request that this completes, or 0. */
+    void park(Call.Failure failed, Slot culprit, int attempts, int request) {
+        LogRecord record = culprit.record();
+        Outcome failure = failed.outcome();
+        Blocked blocked = new Blocked(
+                record.entityNo(),
+                record.event().version(),
+                policy.explain(failure),
+                attempts,
+                request,
+                !policy.isPermanent(failure),
+                policy.isRetriedAutomatically(failure));
+        dispatcher.release(failed, () -> window.park(blocked));
+        checkpointer.afterParking(() -> {
+            crashGuard.parked(record);
+            if (blocked.automatic()) {
+                reporter.retryNeeded(failed.call().begun());
+            }
+            if (!culprit.isRedelivery()) {
+                reporter.parked(record, blocked, failure);
+            }
+            if (policy.isPermanent(failure) || !isRetried(record, blocked, culprit.isRedelivery())) {
+                reporter.gaveUp(record.event(), failure);
+            }
+        });
+    }
+
+    /** After a redelivery, only the store knows whether an automatic retry is left. */
+    private boolean isRetried(LogRecord record, Blocked blocked, boolean redelivery) {
+        ScheduledRetries retries = partition.extension(ScheduledRetries.class);
+        if (retries == null || !policy.retriesTransient()) {
+            return retries != null && !policy.schedule().isEmpty();
+        }
+        try {
+            return redelivery
+                    ? retries.isWaiting(
+                            partition.attachment(), record.entityNo(), FailurePolicy.TRANSIENT_SCHEDULE.size())
+                    : blocked.automatic();
+        } catch (RuntimeException unavailable) {
+            LOG.warn(
+                    "child={} cannot read whether the retries of {} have ended, so gaveUp is not called",
+                    partition.attachment().child(),
+                    record.event().entity(),
+                    unavailable);
+            return true;
+        }
+    }
+}

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.cursor;
+
+import dev.fanout.Outcome;
+import dev.fanout.internal.delivery.OwnedPartition;
+import dev.fanout.internal.dispatch.Slot;
+import dev.fanout.internal.failure.ChildHealth;
+import dev.fanout.internal.failure.FailurePolicy;
+import dev.fanout.internal.failure.RetryTracker;
+import dev.fanout.internal.runtime.Backoff;
+import dev.fanout.internal.runtime.Deadline;
+import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.spi.LogRecord;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
+
+/** Knows what waits for another attempt: single entities in their backoff, or the whole partition in a <em>pause</em>. */
+final class PendingRetries {
+
+    private final OwnedPartition partition;
+    private final RetryTracker tracker;
+    private final Backoff backoff;
+    private final CursorReporter reporter;
+
+    /** The version of the event that caused the last pause, by entity. At most one entry. */
+    private Map<Long, Long> pausedBy = Map.of();
+
+    private @Nullable Deadline pause;
+    private int pauses;
+    private long seenSettled;
+
+    PendingRetries(OwnedPartition partition, RetryTracker tracker, Backoff backoff, CursorReporter reporter) {
+        this.partition = partition;
+        this.tracker = tracker;
+        this.backoff = backoff;
+        this.reporter = reporter;
+    }
+
+    /**
+     * Counts a failed attempt. Returns the number of attempts if the event is poison, and otherwise starts its backoff.
+     *
+     * @param ready the number of other entities that are ready
+     * @param sealed whether a repartition waits for this partition
+     */
+    OptionalInt countFailure(Slot culprit, Outcome failure, int ready, boolean sealed) {
+        long now = partition.now();
+        int attempts = tracker.failed(culprit.record(), failure, now, culprit.page()::hasSucceeded);
+        // With little traffic, nothing else can succeed to rule out an outage. A rebuild cannot look ahead for other
+        // entities. A new generation can wait, and must not go live by parking what an outage has rejected.
+        int few = partition.attachment().isCopy() ? 1 : ChildHealth.MAX_POISON_ENTITIES;
+        boolean isQuiet = tracker.size() + ready <= few && (partition.readsHistory() || tracker.rulesOutOutage(now));
+        boolean poison = tracker.takeIfPoison(culprit.record().entityNo(), now, isQuiet, sealed && ready == 0);
+        return poison ? OptionalInt.of(attempts) : OptionalInt.empty();
+    }
+
+    /** Reports a failure that is retried after its entity's backoff, or at once if it blames no record. */
+    void report(Outcome failure, @Nullable LogRecord record) {
+        Duration wait = record == null ? Duration.ZERO : nextRetryIn().orElse(Duration.ZERO);
+        reporter.failed(failure, tracker.policy().explain(failure), record, wait, tracker.size() == 1);
+    }
+
+    Optional<Duration> nextRetryIn() {
+        return tracker.nextRetryIn(partition.now());
+    }
+
+    /** Pauses the partition and reports why. A signal does not end the pause. */
+    NextStep pause(Outcome failure, @Nullable LogRecord record) {
+        pausedBy = record == null || record.event().erased()
+                ? Map.of()
+                : Map.of(record.entityNo(), record.event().version());
+        Duration length = extendPause(failure, ++pauses);
+        reporter.failed(failure, tracker.policy().explain(failure), record, length, false);
+        return NextStep.after(length);
+    }
+
+    /** Calls that overlap count as one attempt, and the pause that ends last applies. */
+    void pauseAfterCall(Outcome failure, @Nullable LogRecord record) {
+        if (remainingPause().isZero()) {
+            pause(failure, record);
+        } else {
+            extendPause(failure, Math.max(1, pauses));
+        }
+    }
+
+    /** Pauses for at least the returned time: what the projection requested, or else the backoff for this attempt. */
+    Duration extendPause(Outcome failure, int attempt) {
+        Duration length = failure instanceof Outcome.Retry retry ? FailurePolicy.pause(retry) : backoff.delay(attempt);
+        if (length.compareTo(remainingPause()) > 0) {
+            pause = new Deadline(partition.now(), length);
+        }
+        return length;
+    }
+
+    Duration remainingPause() {
+        return pause == null ? Duration.ZERO : pause.remaining(partition.now());
+    }
+
+    /** Resets the backoff of pauses if more records are settled. Returns whether that is so, and no entity fails. */
+    boolean recordProgress(long settled) {
+        boolean progressed = settled != seenSettled;
+        seenSettled = settled;
+        pauses = progressed ? 0 : pauses;
+        return progressed && tracker.size() == 0;
+    }
+
+    /** Returns whether an event has failed and waits for its retry, alone or with the whole partition. */
+    boolean contains(long entity, long version) {
+        return tracker.hasFailed(entity, version) || pausedBy.equals(Map.of(entity, version));
+    }
+
+    /** Ends the backoff and the pause that an entity has caused. */
+    void end(long entity) {
+        tracker.drop(entity);
+        if (pausedBy.containsKey(entity)) {
+            pausedBy = Map.of();
+            pause = null;
+        }
+    }
+
+    /** Ends the retries of erased events, so that their tombstones do not wait. */
+    void endErased() {
+        Map<Long, Long> failed = new HashMap<>(tracker.failedVersions());
+        failed.putAll(pausedBy);
+        if (!failed.isEmpty()) {
+            partition.store().erasureEvidence().erasedVersions(failed.keySet()).forEach((entity, erased) -> {
+                if (failed.getOrDefault(entity, erased) < erased) {
+                    end(entity);
+                }
+            });
+        }
+    }
+}

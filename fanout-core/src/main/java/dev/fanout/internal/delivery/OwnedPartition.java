@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.delivery;
+
+import dev.fanout.EntityRef;
+import dev.fanout.Settings;
+import dev.fanout.internal.log.CursorStoreAccess;
+import dev.fanout.internal.log.MemoryBudget;
+import dev.fanout.internal.runtime.LeaseGuard;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.Parked.Wish;
+import dev.fanout.spi.Platform;
+import dev.fanout.spi.Store;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** One partition of a child under one lease, with the store and the limits that apply to it. Holds no delivery state. */
+public record OwnedPartition(
+        Lease lease,
+        Attachment attachment,
+        int number,
+        CursorStoreAccess<?> store,
+        LeaseGuard leaseGuard,
+        Platform platform,
+        Settings settings,
+        MemoryBudget memory) {
+
+    public boolean isHeld() {
+        return leaseGuard.holds(lease);
+    }
+
+    /** Returns whether a call of application code may start: the lease is held, and the worker is not stopping. */
+    public boolean mayCall() {
+        return leaseGuard.mayCall(lease);
+    }
+
+    public TimeSlice slice(long nanos) {
+        return new TimeSlice(platform, this::mayCall, nanos);
+    }
+
+    public long now() {
+        return platform.nanoTime();
+    }
+
+    /** Returns whether a rebuild supplies the records, which can then only be read in order. */
+    public boolean readsHistory() {
+        return !store.source().canLookAhead();
+    }
+
+    public <E> @Nullable E extension(Class<E> type) {
+        Store<?> whole = store.store();
+        return whole == null ? null : whole.extension(type).orElse(null);
+    }
+
+    /** Stores a request to redeliver a parked entity. */
+    public void requeue(EntityRef entity) {
+        store.parked().request(attachment, Optional.of(entity), Wish.REQUEUE);
+    }
+}
