@@ -9,6 +9,7 @@ import dev.fanout.internal.admin.DefaultQueue;
 import dev.fanout.internal.admin.DefaultRateLimits;
 import dev.fanout.internal.admin.DefaultRebuilds;
 import dev.fanout.internal.admin.DefaultRepartition;
+import dev.fanout.internal.admin.EngineInternals;
 import dev.fanout.internal.admin.EntityHistoryReader;
 import dev.fanout.internal.admin.Eraser;
 import dev.fanout.internal.admin.ProblemLogger;
@@ -200,13 +201,7 @@ public final class Fanout<T> implements AutoCloseable {
     }
 
     private AppendPlan plan(T tx, List<Append> batch) {
-        return AppendPlan.of(
-                batch,
-                engine.routingTable(tx, batch),
-                engine.engineConfig().codec(),
-                engine.engineConfig().upcasters(),
-                engine.engineConfig().settings(),
-                engine.store().platform());
+        return new EngineInternals<>(engine).plan(tx, batch);
     }
 
     private List<Appended> write(T tx, AppendPlan plan) {
@@ -550,7 +545,7 @@ public final class Fanout<T> implements AutoCloseable {
 
     /** {@return the API for rebuilding derived stores, and for importing and pruning history} */
     public Rebuilds<T> rebuilds() {
-        return new DefaultRebuilds<>(engine, this::append, this::plan);
+        return new DefaultRebuilds<>(engine, this::append);
     }
 
     /**

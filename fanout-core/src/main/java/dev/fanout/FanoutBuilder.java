@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import dev.fanout.internal.admin.DefaultRebuilds;
+import dev.fanout.internal.admin.EngineInternals;
 import dev.fanout.internal.engine.EngineBuilder;
 import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.engine.BuilderAccess;
+import dev.fanout.spi.internal.engine.EngineAccess;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -17,7 +20,20 @@ import java.util.function.UnaryOperator;
 public final class FanoutBuilder<T> {
 
     static {
-        BuilderAccess.install(builder -> ((FanoutBuilder<?>) builder).delegate);
+        EngineAccess.install(new EngineAccess.Bridge() {
+            @Override
+            public EngineAccess.Declarations declarations(FanoutBuilder<?> builder) {
+                return builder.delegate;
+            }
+
+            @Override
+            public <H> Optional<EngineAccess.Internals<H>> internals(Fanout<H> fanout) {
+                // A mock that delegates to a real Fanout has null fields, and forwards only public methods.
+                return fanout.rebuilds() instanceof DefaultRebuilds<H> real
+                        ? Optional.of(new EngineInternals<>(real.engine()))
+                        : Optional.empty();
+            }
+        });
     }
 
     private final EngineBuilder<T> delegate;

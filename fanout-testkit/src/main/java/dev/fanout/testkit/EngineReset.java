@@ -3,6 +3,7 @@ package dev.fanout.testkit;
 
 import dev.fanout.Fanout;
 import dev.fanout.spi.internal.EmptiedSchemas;
+import dev.fanout.spi.internal.engine.EngineAccess;
 import dev.fanout.spi.internal.engine.ManagedStore;
 import dev.fanout.spi.internal.engine.TestResets;
 import dev.fanout.testkit.internal.Sql;
@@ -122,6 +123,6 @@ final class EngineReset {
     }
 
     private static TestResets engine(Fanout<?> fanout) {
-        return (TestResets) fanout.rebuilds();
+        return EngineAccess.of(fanout);
     }
 }

@@ -3,26 +3,20 @@ package dev.fanout.internal.admin;
 
 import dev.fanout.Append;
 import dev.fanout.Baseline;
-import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import dev.fanout.HistoryPolicy;
 import dev.fanout.Inspector.DocumentStatus;
 import dev.fanout.Progress;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
-import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.UnknownChildException;
-import dev.fanout.internal.append.AppendPlan;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.rebuild.RebuildPlanner;
 import dev.fanout.internal.retention.HistoryRules;
 import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.internal.runtime.AsyncCalls;
-import dev.fanout.internal.topology.DeclarationMapper;
-import dev.fanout.internal.topology.DeliveryGaps;
-import dev.fanout.spi.Appends;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Layout;
@@ -31,27 +25,17 @@ import dev.fanout.spi.RebuildRequests;
 import dev.fanout.spi.RebuildRequests.Answer;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.DocumentOperations;
-import dev.fanout.spi.internal.EmptiedSchemas;
 import dev.fanout.spi.internal.HistoryPolicies;
-import dev.fanout.spi.internal.engine.ChildBackfills;
-import dev.fanout.spi.internal.engine.DirectAppends;
-import dev.fanout.spi.internal.engine.ManagedStore;
-import dev.fanout.spi.internal.engine.TestResets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
-import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
 /**
@@ -59,142 +43,27 @@ import java.util.function.Consumer;
  *
  * @param <T> the store's transaction handle
  */
-public final class DefaultRebuilds<T> implements Rebuilds<T>, DirectAppends<T>, ChildBackfills, TestResets {
+public final class DefaultRebuilds<T> implements Rebuilds<T> {
 
     private static final long POLL_INTERVAL = Duration.ofMillis(200).toNanos();
     private static final Duration LONGEST_REQUEST = Duration.ofDays(1);
 
     private final Engine<T> engine;
     private final BiConsumer<T, List<Append>> append;
-    private final BiFunction<T, List<Append>, AppendPlan> planner;
 
     /**
      * Creates the rebuild operations.
      *
      * @param append appends a batch by the same path as the application
-     * @param planner checks and encodes a batch
      */
     public DefaultRebuilds(
-            Engine<T> engine, BiConsumer<T, List<Append>> append, BiFunction<T, List<Append>, AppendPlan> planner) {
+            Engine<T> engine, BiConsumer<T, List<Append>> append) {
         this.engine = engine;
         this.append = append;
-        this.planner = planner;
     }
 
-    @Override
-    public Optional<EmptiedSchemas> schema() {
-        return engine.requireOpen().extension(EmptiedSchemas.class);
-    }
-
-    @Override
-    public Map<String, ManagedStore> managedStores() {
-        RebuildPlanner<T> planner = new RebuildPlanner<>(engine.store(), engine.engineConfig(), engine.childRegistry());
-        Map<String, ManagedStore> stores = new TreeMap<>();
-        for (var child : engine.childRegistry().all()) {
-            if (ManagedStore.of(child.projection()).isPresent()) {
-                engine.awaitOpen();
-                stores.put(child.name(), planner.managedStore(child).orElseThrow());
-            }
-        }
-        return stores;
-    }
-
-    @Override
-    public boolean isRunning() {
-        return engine.isRunning();
-    }
-
-    @Override
-    public boolean suspend(Duration timeout, List<Runnable> restarts) {
-        if (engine.isRunning()) {
-            restarts.add(engine::start);
-        }
-        boolean consumersStopped = engine.consumerManager().suspend(timeout, restarts);
-        return engine.stop(timeout) && consumersStopped;
-    }
-
-    @Override
-    public void setReadsSuspended(boolean suspended) {
-        engine.consumerManager().setCountsSuspended(suspended);
-        if (!suspended) {
-            engine.subscriptions().wake();
-        }
-    }
-
-    @Override
-    public Settings settings() {
-        return engine.engineConfig().settings();
-    }
-
-    @Override
-    public Optional<List<Integer>> streams(T tx, String entityType, String eventType) {
-        var config = engine.engineConfig();
-        if (config.fanoutInterceptorChain().interceptsAppends()
-                || !config.upcasters().stamp(eventType, Map.of()).isEmpty()
-                || !config.upcasters()
-                        .stampTombstone(entityType + ".deleted", Map.of())
-                        .isEmpty()) {
-            return Optional.empty();
-        }
-        Append sample = Append.to(EntityRef.of(entityType, "any"));
-        return Optional.of(engine.routingTable(tx, List.of(sample)).of(sample).streams().stream()
-                .map(Layout.Stream::no)
-                .toList());
-    }
-
-    @Override
-    public void awaitOpen() throws Exception {
-        if (!engine.isOpen()) {
-            engine.store().appends().inTransaction(tx -> true); // throws if the database is unreachable
-            engine.awaitOpen();
-        }
-    }
-
-    @Override
-    public <E> Optional<E> extension(Class<E> type) {
-        return engine.store().extension(type);
-    }
-
-    @Override
-    public <R> R inQuietTransaction(Appends.Work<T, R> work) throws Exception {
-        return engine.store().appends().inTransaction(work);
-    }
-
-    @Override
-    public void expectCommit() {
-        engine.appended(false);
-    }
-
-    @Override
-    public Prepared prepare(T tx, Append event) {
-        List<Prepared> prepared = new ArrayList<>(1);
-        engine.engineConfig()
-                .fanoutInterceptorChain()
-                .append(List.of(event), batch -> planner.apply(tx, batch), plan -> {
-                    prepared.add(plan.prepared());
-                    return plan.appended(List.of(new Appends.Result.Written(0)));
-                });
-        return prepared.get(0);
-    }
-
-    @Override
-    public void write(T tx, Collection<Prepared> batch) {
-        List<Appends.EntityAppend> inLockOrder = batch.stream()
-                .map(Prepared::append)
-                .sorted(Comparator.comparing(Appends.EntityAppend::entity))
-                .toList();
-        engine.store().appends().append(tx, inLockOrder);
-        engine.appended(false);
-    }
-
-    @Override
-    public boolean recoverIfEmptied() {
-        return engine.recoverIfEmptied();
-    }
-
-    @Override
-    public void flushRelays(String child) {
-        engine.notificationRouter().flushRelays(child);
+    public Engine<T> engine() {
+        return engine;
     }
 
     @Override
@@ -206,22 +75,6 @@ public final class DefaultRebuilds<T> implements Rebuilds<T>, DirectAppends<T>, 
                 .begin(new RebuildPlanner<>(store, engine.engineConfig(), engine.childRegistry()).order(child, how));
         engine.changed();
         return store.history().latest(child).orElseThrow();
-    }
-
-    @Override
-    public void backfill(int attachment) {
-        Store<T> store = engine.requireOpen();
-        Layout layout = store.leases().survey().layout();
-        for (Layout.Attachment child : layout.attachments()) {
-            if (child.no() == attachment) {
-                String epoch = EPOCH_PREFIX
-                        + DeclarationMapper.epoch(store.platform())
-                        + DeliveryGaps.epochSuffix(store, layout, child, false);
-                History.Order order = new History.Order(child.child(), Rebuild.Form.IN_PLACE, false, false, epoch);
-                DocumentOperations.of(store).orElseThrow().beginBackfill(order, attachment);
-                engine.changed();
-            }
-        }
     }
 
     private static Set<Option> optionSet(Option... options) {

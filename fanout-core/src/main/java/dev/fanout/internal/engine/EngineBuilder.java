@@ -31,16 +31,18 @@ import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Limits;
 import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.engine.BuilderAccess;
+import dev.fanout.spi.internal.engine.EngineAccess;
 import dev.fanout.spi.internal.engine.HandlerDeclarations;
 import dev.fanout.spi.internal.engine.PeriodicWork;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -50,7 +52,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> the store's transaction handle
  */
-public final class EngineBuilder<T> implements BuilderAccess.Declarations {
+public final class EngineBuilder<T> implements EngineAccess.Declarations {
 
     private final Store<T> store;
 
@@ -61,10 +63,11 @@ public final class EngineBuilder<T> implements BuilderAccess.Declarations {
     private final Map<String, Audit> shadowAudits = new LinkedHashMap<>();
     private final Map<String, AuditSource> auditSources = new LinkedHashMap<>();
     private final Map<String, PeriodicWork> periodicWork = new LinkedHashMap<>();
+    private final Set<String> serialChildren = new HashSet<>();
     private final List<FanoutListener> addedListeners = new ArrayList<>();
     private final List<FanoutInterceptor> interceptors = new ArrayList<>();
     private final List<Upcaster> upcasters = new ArrayList<>();
-    private final List<BuilderAccess.Completion> completions = new ArrayList<>();
+    private final List<EngineAccess.Completion> completions = new ArrayList<>();
     private @Nullable DeliveryContext deliveryContext;
     private HandlerDeclarations handlers = HandlerDeclarations.NONE;
     private Settings settings = Settings.defaults();
@@ -121,12 +124,17 @@ public final class EngineBuilder<T> implements BuilderAccess.Declarations {
     }
 
     @Override
-    public Map<String, PeriodicWork> periodicWork() {
-        return periodicWork;
+    public void periodicWork(String child, PeriodicWork work) {
+        periodicWork.put(child, work);
     }
 
     @Override
-    public void beforeBuild(BuilderAccess.Completion completion) {
+    public void serial(String child) {
+        serialChildren.add(child);
+    }
+
+    @Override
+    public void beforeBuild(EngineAccess.Completion completion) {
         completions.add(completion);
     }
 
@@ -221,6 +229,7 @@ public final class EngineBuilder<T> implements BuilderAccess.Declarations {
                 shadowAudits,
                 auditSources,
                 periodicWork,
+                serialChildren,
                 handlers);
         children.values().forEach(engineConfig::childFilter);
         AuditDefinition.checkAll(engineConfig, store);

@@ -22,6 +22,7 @@ import dev.fanout.spi.internal.engine.PeriodicWork;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
@@ -37,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  * @param nodeName this node's display name
  * @param warnings limits warnings that can occur once per entity
  * @param fanoutInterceptorChain run around appends and calls of user code
+ * @param serialChildren the transactional children that run one call at a time across all partitions and processes
  * @param <T> the store's transaction handle
  */
 public record EngineConfig<T>(
@@ -57,6 +59,7 @@ public record EngineConfig<T>(
         Map<String, Audit> shadowAudits,
         Map<String, AuditSource> auditSources,
         Map<String, PeriodicWork> periodicWork,
+        Set<String> serialChildren,
         HandlerDeclarations handlers) {
 
     /** Copies the collections. */
@@ -67,6 +70,7 @@ public record EngineConfig<T>(
         shadowAudits = Map.copyOf(shadowAudits);
         auditSources = Map.copyOf(auditSources);
         periodicWork = Map.copyOf(periodicWork);
+        serialChildren = Set.copyOf(serialChildren);
         instanceFilters = Map.copyOf(instanceFilters);
     }
 

@@ -26,7 +26,7 @@ import dev.fanout.documents.internal.sql.Keys;
 import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.jdbc.internal.OutsideTransactionConnectionSource;
 import dev.fanout.postgres.SqlFailedException;
-import dev.fanout.spi.internal.engine.BuilderAccess;
+import dev.fanout.spi.internal.engine.EngineAccess;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
@@ -503,7 +503,7 @@ public final class Documents {
             DocumentProjection projection,
             UnaryOperator<ChildSpec<Connection>> spec) {
         builder.child(name, c -> spec.apply(c).projection(projection));
-        BuilderAccess.declare(builder, name, projection);
+        EngineAccess.of(builder).periodicWork(name, projection);
     }
 
     @Override

@@ -7,6 +7,7 @@ import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.State;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.StartRefusedException;
+import dev.fanout.spi.internal.engine.EngineAccess;
 import dev.fanout.spi.internal.engine.ManagedStore;
 import dev.fanout.spi.internal.engine.TestResets;
 import java.util.ArrayList;
@@ -23,7 +24,7 @@ public final class SearchIndexes {
     }
 
     public static void forEach(Fanout<?> fanout, Action action) {
-        if (fanout.rebuilds() instanceof TestResets engine) {
+        EngineAccess.find(fanout).ifPresent(engine -> {
             try {
                 for (var store : engine.managedStores().entrySet()) {
                     action.run(store.getKey(), store.getValue());
@@ -32,7 +33,7 @@ public final class SearchIndexes {
                 Thread.currentThread().interrupt();
                 throw new IllegalStateException("interrupted while preparing a search index", interrupted);
             }
-        }
+        });
     }
 
     public static void refresh(Fanout<?> fanout) {
@@ -48,7 +49,7 @@ public final class SearchIndexes {
             return pending;
         }
         forEach(fanout, (child, store) -> {
-            ((TestResets) fanout.rebuilds()).recoverIfEmptied();
+            EngineAccess.of(fanout).recoverIfEmptied();
             if (fanout.children().list().stream()
                     .anyMatch(each -> each.name().equals(child) && each.state() == Children.State.PAUSED)) {
                 return; // a paused child cannot be rebuilt
@@ -72,6 +73,6 @@ public final class SearchIndexes {
 
     /** An engine that only appends may be unable to create its projections. */
     private static boolean isRunning(Fanout<?> fanout) {
-        return fanout.rebuilds() instanceof TestResets engine && engine.isRunning();
+        return EngineAccess.find(fanout).filter(TestResets::isRunning).isPresent();
     }
 }

@@ -2,7 +2,7 @@
 package dev.fanout.testkit.simulation;
 
 import dev.fanout.FanoutBuilder;
-import dev.fanout.spi.internal.engine.BuilderAccess;
+import dev.fanout.spi.internal.engine.EngineAccess;
 import dev.fanout.spi.internal.engine.PeriodicWork;
 import dev.fanout.testkit.internal.DocumentChangeRows;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -45,7 +45,7 @@ final class DocumentChangeWorkload implements FeatureWorkload {
 
     @Override
     public void declare(Node node, FanoutBuilder<MemoryTransaction> builder) {
-        BuilderAccess.declare(builder, CHILD, new ModelResolver(node));
+        EngineAccess.of(builder).periodicWork(CHILD, new ModelResolver(node));
     }
 
     @Override

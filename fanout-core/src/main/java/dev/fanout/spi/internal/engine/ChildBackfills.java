@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spi.internal.engine;
 
-/** Lets the documents module backfill a new child. The engine's {@code Rebuilds} implements it. */
+/** Lets the documents module backfill a new child. Obtain it from {@link EngineAccess}. */
 public interface ChildBackfills {
 
     /** Starts the epoch of a backfilled attachment, which distinguishes its rebuild from an operator's. */

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Supports a module that writes events inside the database. The engine's {@code Rebuilds} implements it.
+ * Supports a module that writes events inside the database. Obtain it from {@link EngineAccess}.
  *
  * @param <T> the store's transaction handle
  */

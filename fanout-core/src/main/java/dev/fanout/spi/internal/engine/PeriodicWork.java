@@ -6,7 +6,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The work of a child besides its deliveries, declared through {@link BuilderAccess}. It runs between deliveries under the
+ * The work of a child besides its deliveries, declared through {@link EngineAccess}. It runs between deliveries under the
  * child's lease, so it pauses and fails over with the child. Only the last partition runs {@link #step} and {@link #resolve}.
  */
 public interface PeriodicWork {

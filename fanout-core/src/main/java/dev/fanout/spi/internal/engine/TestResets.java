@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Lets the testkit reset an engine between tests. The engine's {@code Rebuilds} implements it. */
+/** Lets the testkit reset an engine between tests. Obtain it from {@link EngineAccess}. */
 public interface TestResets {
 
     /** Returns the store's schema, or empty if the store has no tables. */

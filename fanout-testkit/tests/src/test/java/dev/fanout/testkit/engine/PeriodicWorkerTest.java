@@ -13,7 +13,7 @@ import dev.fanout.Projection;
 import dev.fanout.Settings;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.PendingChanges;
-import dev.fanout.spi.internal.engine.BuilderAccess;
+import dev.fanout.spi.internal.engine.EngineAccess;
 import dev.fanout.spi.internal.engine.PeriodicWork;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -44,7 +44,7 @@ class PeriodicWorkerTest {
     void start() {
         ScriptedResolver resolver = new ScriptedResolver();
         FanoutBuilder<MemoryTransaction> builder = Fanout.builder(storeWith(resolver));
-        BuilderAccess.declare(builder, "resolver", resolver);
+        EngineAccess.of(builder).periodicWork("resolver", resolver);
         fanout = builder
                 .settings(Settings.defaults().handlerTimeout(TIMEOUT).pollInterval(Duration.ofSeconds(1)))
                 .listener(new FanoutListener() {

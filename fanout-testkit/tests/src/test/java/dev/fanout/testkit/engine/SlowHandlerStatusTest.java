@@ -7,12 +7,14 @@ import dev.fanout.ChildSpec;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
+import dev.fanout.FanoutBuilder;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Rate;
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
 import dev.fanout.TransactionalProjection;
+import dev.fanout.spi.internal.engine.EngineAccess;
 import dev.fanout.spi.internal.engine.SerialProjection;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
@@ -29,6 +31,7 @@ class SlowHandlerStatusTest extends VirtualScene {
     private final Fanout<MemoryTransaction> observer = Fanout.builder(connect()).stream(
                     "assets", stream -> stream.entities("asset"))
             .build();
+    private final FanoutBuilder<MemoryTransaction> builder = Fanout.builder(connect());
     private Duration callTime = Duration.ofMillis(200);
     private int entities = Integer.MAX_VALUE;
     private int appended;
@@ -71,6 +74,7 @@ class SlowHandlerStatusTest extends VirtualScene {
                 return true;
             }
         }
+        EngineAccess.of(builder).serial("mail");
         start(child -> child.transactional(new Serial()));
         arrive(18, 60);
 
@@ -130,7 +134,7 @@ class SlowHandlerStatusTest extends VirtualScene {
     }
 
     private Fanout<MemoryTransaction> start(UnaryOperator<ChildSpec<MemoryTransaction>> child) {
-        Fanout<MemoryTransaction> node = Fanout.builder(connect()).stream("assets", stream -> stream.entities("asset"))
+        Fanout<MemoryTransaction> node = builder.stream("assets", stream -> stream.entities("asset"))
                 .filter("slow", event -> handle().acknowledged())
                 .child("mail", spec -> child.apply(spec.of("assets")))
                 .build();

@@ -6,7 +6,7 @@ import dev.fanout.Status;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.spi.internal.ProblemKind;
-import dev.fanout.spi.internal.engine.ChildBackfills;
+import dev.fanout.spi.internal.engine.EngineAccess;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -60,7 +60,7 @@ public final class ChildMonitor {
 
     private void startBackfill(AttachedChild child) {
         try {
-            ((ChildBackfills) context.fanout().rebuilds()).backfill(child.attachment());
+            EngineAccess.of(context.fanout()).backfill(child.attachment());
         } catch (StartRefusedException notYet) {
             // For example during a repartition. The child is reported until a later check succeeds.
         }

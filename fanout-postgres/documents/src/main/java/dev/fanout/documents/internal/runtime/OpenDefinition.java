@@ -16,6 +16,7 @@ import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.postgres.SqlFailedException;
 import dev.fanout.spi.internal.engine.DirectAppends;
+import dev.fanout.spi.internal.engine.EngineAccess;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -83,9 +84,8 @@ public final class OpenDefinition {
         fanout = engine;
     }
 
-    @SuppressWarnings("unchecked") // Both interfaces have the engine's transaction type.
     public DirectAppends<Connection> engine() {
-        return (DirectAppends<Connection>) fanout().rebuilds();
+        return EngineAccess.of(fanout());
     }
 
     public Fanout<Connection> fanout() {

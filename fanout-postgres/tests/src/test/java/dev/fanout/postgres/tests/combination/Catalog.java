@@ -12,6 +12,7 @@ import dev.fanout.TransactionalProjection;
 import dev.fanout.documents.DocumentStream;
 import dev.fanout.documents.Documents;
 import dev.fanout.postgres.tests.kit.Engines;
+import dev.fanout.spi.internal.engine.EngineAccess;
 import dev.fanout.spi.internal.engine.SerialProjection;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
@@ -44,6 +45,7 @@ final class Catalog implements TransactionalProjection<Connection>, SerialProjec
                 .installTriggers()
                 .declare(builder);
         builder.child(CHILD, child -> child.of(STREAM).transactional(this));
+        EngineAccess.of(builder).serial(CHILD);
         return documents;
     }
 

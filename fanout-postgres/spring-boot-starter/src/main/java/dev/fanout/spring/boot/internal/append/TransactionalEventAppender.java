@@ -8,6 +8,7 @@ import dev.fanout.Fanout;
 import dev.fanout.FanoutException;
 import dev.fanout.jdbc.internal.ThreadTransaction;
 import dev.fanout.spi.internal.engine.DirectAppends;
+import dev.fanout.spi.internal.engine.EngineAccess;
 import dev.fanout.spring.boot.EventAppender;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -79,7 +80,7 @@ public final class TransactionalEventAppender implements EventAppender {
         try {
             // Spring's manager would also flush the changes in an EntityManager that is open in the view.
             Fanout<Connection> engine = fanout.get();
-            var independent = ((DirectAppends<?>) engine.rebuilds()).extension(ThreadTransaction.Independent.class);
+            var independent = EngineAccess.of(engine).extension(ThreadTransaction.Independent.class);
             List<Appended> appended = independent.isPresent()
                     ? independent.get().run(connection -> engine.append(connection, batch))
                     : engine.inTransaction(connection -> engine.append(connection, batch));
@@ -124,13 +125,12 @@ public final class TransactionalEventAppender implements EventAppender {
     }
 
     /** Prepares a published event for the commit. Returns false if the caller must append it at once. */
-    @SuppressWarnings("unchecked")
     boolean defer(Append append) {
         LiveTransaction transaction = LiveTransaction.current(dataSource);
         if (transaction == null || transaction.isReadOnly() || !transaction.canDefer()) {
             return false;
         }
-        var engine = (DirectAppends<Connection>) fanout.get().rebuilds();
+        var engine = EngineAccess.of(fanout.get());
         var event = onConnection(transaction, connection -> engine.prepare(connection, append));
         Consumer<Collection<DirectAppends.Prepared>> writer = batch -> onConnection(transaction, connection -> {
             engine.write(connection, batch);
@@ -156,13 +156,13 @@ public final class TransactionalEventAppender implements EventAppender {
 
     /** Must precede a flush, which can wait for the outer transaction's row lock before the store sees the append. */
     private void refuseSelfDeadlock(LiveTransaction transaction, List<Append> batch) {
-        if (ThreadTransaction.open().size() > 1 && fanout.get().rebuilds() instanceof DirectAppends<?> engine) {
+        if (ThreadTransaction.open().size() > 1) {
             List<EntityRef> entities = batch.stream().map(Append::entity).toList();
-            onConnection(transaction, connection -> {
+            EngineAccess.find(fanout.get()).ifPresent(engine -> onConnection(transaction, connection -> {
                 engine.extension(ThreadTransaction.LockCheck.class)
                         .ifPresent(guard -> guard.check(connection, entities));
                 return entities;
-            });
+            }));
         }
     }
 

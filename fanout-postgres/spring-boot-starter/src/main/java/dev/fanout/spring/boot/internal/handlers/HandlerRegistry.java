@@ -11,7 +11,7 @@ import dev.fanout.FanoutListener;
 import dev.fanout.Filter;
 import dev.fanout.StartRefusedException;
 import dev.fanout.spi.internal.MisspelledTypes;
-import dev.fanout.spi.internal.engine.BuilderAccess;
+import dev.fanout.spi.internal.engine.EngineAccess;
 import dev.fanout.spi.internal.engine.HandlerDeclarations;
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutCustomizer;
@@ -185,11 +185,14 @@ public final class HandlerRegistry
         for (NamedHandler handler : handlers) {
             children.put(handler, rates.projection(handler.bean(), handler.child(), "", ""));
             entities.addAll(handler.entities());
+            if (handler.isTransactional() && handler.isSerial()) {
+                EngineAccess.of(builder).serial(handler.name());
+            }
         }
         if (entities.isEmpty()) {
             return;
         }
-        BuilderAccess.beforeBuild(builder, (streams, stored) -> {
+        EngineAccess.of(builder).beforeBuild((streams, stored) -> {
             DefaultStreams defaults = new DefaultStreams(streams, stored);
             // Any other application may only read its event classes, whose streams belong to another service.
             boolean useDefaults = !handlers.isEmpty() || (defaults.hasOnlyOverrides(entities) && !receivesEvents());
@@ -199,9 +202,7 @@ public final class HandlerRegistry
                     handler.bean().attribute("stream", defaults.streamOf(handler, child.renamedFrom()), child::of),
                     owners));
             entities.forEach(entity -> defaults.carry(entity, useDefaults));
-            BuilderAccess.handlers(
-                    builder,
-                    defaults.declarations(
+            EngineAccess.of(builder).handlers(defaults.declarations(
                             properties.getProperty("spring.application.name", ""),
                             handlers.stream().map(HandlerRegistry::describe).toList()));
         });

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import dev.fanout.Append;
+import dev.fanout.EntityRef;
+import dev.fanout.Rebuild;
+import dev.fanout.Settings;
+import dev.fanout.internal.append.AppendPlan;
+import dev.fanout.internal.engine.Engine;
+import dev.fanout.internal.rebuild.RebuildPlanner;
+import dev.fanout.internal.topology.DeclarationMapper;
+import dev.fanout.internal.topology.DeliveryGaps;
+import dev.fanout.spi.Appends;
+import dev.fanout.spi.History;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.DocumentOperations;
+import dev.fanout.spi.internal.EmptiedSchemas;
+import dev.fanout.spi.internal.engine.EngineAccess;
+import dev.fanout.spi.internal.engine.ManagedStore;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * Implements the operations that other modules obtain from {@link EngineAccess}.
+ *
+ * @param <T> the store's transaction handle
+ */
+public final class EngineInternals<T> implements EngineAccess.Internals<T> {
+
+    private final Engine<T> engine;
+
+    public EngineInternals(Engine<T> engine) {
+        this.engine = engine;
+    }
+
+    /** Checks, encodes and routes a batch. */
+    public AppendPlan plan(T tx, List<Append> batch) {
+        return AppendPlan.of(
+                batch,
+                engine.routingTable(tx, batch),
+                engine.engineConfig().codec(),
+                engine.engineConfig().upcasters(),
+                engine.engineConfig().settings(),
+                engine.store().platform());
+    }
+
+    @Override
+    public Optional<EmptiedSchemas> schema() {
+        return engine.requireOpen().extension(EmptiedSchemas.class);
+    }
+
+    @Override
+    public Map<String, ManagedStore> managedStores() {
+        RebuildPlanner<T> planner = new RebuildPlanner<>(engine.store(), engine.engineConfig(), engine.childRegistry());
+        Map<String, ManagedStore> stores = new TreeMap<>();
+        for (var child : engine.childRegistry().all()) {
+            if (ManagedStore.of(child.projection()).isPresent()) {
+                engine.awaitOpen();
+                stores.put(child.name(), planner.managedStore(child).orElseThrow());
+            }
+        }
+        return stores;
+    }
+
+    @Override
+    public boolean isRunning() {
+        return engine.isRunning();
+    }
+
+    @Override
+    public boolean suspend(Duration timeout, List<Runnable> restarts) {
+        if (engine.isRunning()) {
+            restarts.add(engine::start);
+        }
+        boolean consumersStopped = engine.consumerManager().suspend(timeout, restarts);
+        return engine.stop(timeout) && consumersStopped;
+    }
+
+    @Override
+    public void setReadsSuspended(boolean suspended) {
+        engine.consumerManager().setCountsSuspended(suspended);
+        if (!suspended) {
+            engine.subscriptions().wake();
+        }
+    }
+
+    @Override
+    public Settings settings() {
+        return engine.engineConfig().settings();
+    }
+
+    @Override
+    public Optional<List<Integer>> streams(T tx, String entityType, String eventType) {
+        var config = engine.engineConfig();
+        if (config.fanoutInterceptorChain().interceptsAppends()
+                || !config.upcasters().stamp(eventType, Map.of()).isEmpty()
+                || !config.upcasters()
+                        .stampTombstone(entityType + ".deleted", Map.of())
+                        .isEmpty()) {
+            return Optional.empty();
+        }
+        Append sample = Append.to(EntityRef.of(entityType, "any"));
+        return Optional.of(engine.routingTable(tx, List.of(sample)).of(sample).streams().stream()
+                .map(Layout.Stream::no)
+                .toList());
+    }
+
+    @Override
+    public void awaitOpen() throws Exception {
+        if (!engine.isOpen()) {
+            engine.store().appends().inTransaction(tx -> true); // throws if the database is unreachable
+            engine.awaitOpen();
+        }
+    }
+
+    @Override
+    public <E> Optional<E> extension(Class<E> type) {
+        return engine.store().extension(type);
+    }
+
+    @Override
+    public <R> R inQuietTransaction(Appends.Work<T, R> work) throws Exception {
+        return engine.store().appends().inTransaction(work);
+    }
+
+    @Override
+    public void expectCommit() {
+        engine.appended(false);
+    }
+
+    @Override
+    public Prepared prepare(T tx, Append event) {
+        List<Prepared> prepared = new ArrayList<>(1);
+        engine.engineConfig()
+                .fanoutInterceptorChain()
+                .append(List.of(event), batch -> plan(tx, batch), plan -> {
+                    prepared.add(plan.prepared());
+                    return plan.appended(List.of(new Appends.Result.Written(0)));
+                });
+        return prepared.get(0);
+    }
+
+    @Override
+    public void write(T tx, Collection<Prepared> batch) {
+        List<Appends.EntityAppend> inLockOrder = batch.stream()
+                .map(Prepared::append)
+                .sorted(Comparator.comparing(Appends.EntityAppend::entity))
+                .toList();
+        engine.store().appends().append(tx, inLockOrder);
+        engine.appended(false);
+    }
+
+    @Override
+    public boolean recoverIfEmptied() {
+        return engine.recoverIfEmptied();
+    }
+
+    @Override
+    public void flushRelays(String child) {
+        engine.notificationRouter().flushRelays(child);
+    }
+
+    @Override
+    public void backfill(int attachment) {
+        Store<T> store = engine.requireOpen();
+        Layout layout = store.leases().survey().layout();
+        for (Layout.Attachment child : layout.attachments()) {
+            if (child.no() == attachment) {
+                String epoch = EPOCH_PREFIX
+                        + DeclarationMapper.epoch(store.platform())
+                        + DeliveryGaps.epochSuffix(store, layout, child, false);
+                History.Order order = new History.Order(child.child(), Rebuild.Form.IN_PLACE, false, false, epoch);
+                DocumentOperations.of(store).orElseThrow().beginBackfill(order, attachment);
+                engine.changed();
+            }
+        }
+    }
+}
