@@ -49,7 +49,7 @@ record ConsumerDefinition(
                         .concurrency(HandlerBean.number(text))
                         .concurrency());
         Duration lease = bean.attribute(
-                "lease", annotation.lease(), text -> ConsumerSpec.checkLease(bean.duration("lease", text)));
+                "lease", annotation.lease(), text -> ConsumerSpec.checkLease(HandlerBean.duration(bean.toString(), "lease", text)));
         Tenants tenants = switch (bean.text("tenant", annotation.tenant())) {
             case "" -> Tenants.UNSPECIFIED;
             case FanoutConsumer.ALL_TENANTS -> Tenants.ALL;
@@ -73,17 +73,16 @@ record ConsumerDefinition(
     }
 
     private static ChildSpec<Connection> queue(HandlerBean bean, FanoutConsumer annotation) {
-        ChildSpec<Connection> named = bean.attribute("queue", annotation.queue(), ChildSpec::named);
-        ChildSpec<Connection> renamed = bean.attribute(
-                "renamedFrom", annotation.renamedFrom(), text -> text.isEmpty() ? named : named.renamedFrom(text));
-        ChildSpec<Connection> fed =
-                bean.attribute("stream", annotation.stream(), text -> text.isEmpty() ? renamed : renamed.of(text));
-        ChildSpec<Connection> delayed =
-                bean.attribute("delay", annotation.delay(), text -> fed.delay(bean.duration("delay", text)));
-        ChildSpec<Connection> queue = bean.retries(
-                        delayed, annotation.retrySchedule(), annotation.retryOn(), annotation.noRetryOn())
+        ChildAttributes named = ChildAttributes.named(bean, bean.toString(), "queue", annotation.queue());
+        ChildSpec<Connection> queue = named.renamedFrom(annotation.renamedFrom())
+                .optional("stream", annotation.stream(), ChildSpec::of)
+                .delay(annotation.delay())
+                .retrySchedule(annotation.retrySchedule())
+                .retryOn(annotation.retryOn())
+                .noRetryOn(annotation.noRetryOn())
+                .child()
                 .retryTransientFailures(annotation.retryTransientFailures());
-        String retryAttribute = differentRetryAttribute(queue, named);
+        String retryAttribute = differentRetryAttribute(queue, named.child());
         if (queue.stream() == null && retryAttribute != null) {
             throw bean.refused(retryAttribute + " belongs to the queue's declaration; set stream to declare the queue,"
                     + " or move " + retryAttribute + " there");

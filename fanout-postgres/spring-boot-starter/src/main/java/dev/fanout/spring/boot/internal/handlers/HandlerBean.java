@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.handlers;
 
-import dev.fanout.ChildSpec;
 import dev.fanout.StartRefusedException;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.internal.AmbiguousValues;
@@ -99,35 +98,8 @@ record HandlerBean(
         }
     }
 
-    /** Applies the attributes {@code retrySchedule}, {@code retryOn} and {@code noRetryOn}. */
-    <T> ChildSpec<T> retries(
-            ChildSpec<T> child,
-            String schedule,
-            Class<? extends Throwable>[] retryOn,
-            Class<? extends Throwable>[] noRetryOn) {
-        ChildSpec<T> scheduled = retrySchedule(child, schedule);
-        return attribute("noRetryOn", "", unused -> scheduled.retryOn(retryOn).noRetryOn(noRetryOn));
-    }
-
-    <T> ChildSpec<T> retrySchedule(ChildSpec<T> child, String schedule) {
-        return attribute(
-                "retrySchedule",
-                schedule,
-                text -> text.strip().equals("none")
-                        ? child.inheritRetrySchedule(false)
-                        : child.retrySchedule(durations(text)));
-    }
-
-    private Duration[] durations(String text) {
-        return text.isBlank()
-                ? new Duration[0]
-                : Arrays.stream(text.split(",", -1))
-                        .map(step -> duration("retrySchedule", step))
-                        .toArray(Duration[]::new);
-    }
-
-    Duration duration(String attribute, String text) {
-        AmbiguousValues.checkUnit(this + ", attribute " + attribute, text);
+    static Duration duration(String subject, String attribute, String text) {
+        AmbiguousValues.checkUnit(subject + ", attribute " + attribute, text);
         try {
             return DurationStyle.detectAndParse(text.strip());
         } catch (IllegalArgumentException invalid) {

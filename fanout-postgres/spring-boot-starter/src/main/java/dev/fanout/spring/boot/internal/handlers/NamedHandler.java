@@ -21,7 +21,6 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -99,50 +98,25 @@ final class NamedHandler
 
     /** Returns the child without its stream, which depends on the other declarations. */
     ChildSpec<Connection> child() {
-        ChildSpec<Connection> named = bean().attribute("value", name(), ChildSpec::named);
-        ChildSpec<Connection> parallel = bean().attribute(
-                        "concurrency",
-                        shared(
-                                "concurrency",
-                                FanoutHandler::concurrency,
-                                isTransactional() ? "1" : DEFAULT_CONCURRENCY),
-                        text -> named.concurrency(HandlerBean.number(text)));
         @SuppressWarnings("unchecked") // the elements come from arrays of this type
         Class<? extends Throwable>[] permanent = (Class<? extends Throwable>[]) methods.stream()
                 .flatMap(method -> Arrays.stream(method.annotation().noRetryOn()))
                 .distinct()
                 .toArray(Class<?>[]::new);
-        ChildSpec<Connection> scheduled =
-                bean().retrySchedule(parallel, shared("retrySchedule", FanoutHandler::retrySchedule, ""));
-        ChildSpec<Connection> child = bean().attribute(
-                        "noRetryOn",
-                        "",
-                        unused -> scheduled.retryOn(Throwable.class).noRetryOn(permanent))
+        String defaultConcurrency = isTransactional() ? "1" : DEFAULT_CONCURRENCY;
+        ChildSpec<Connection> child = ChildAttributes.named(bean(), bean() + ", handler '" + name() + "'", "value", name())
+                .concurrency(shared("concurrency", FanoutHandler::concurrency, defaultConcurrency))
+                .retrySchedule(shared("retrySchedule", FanoutHandler::retrySchedule, ""))
+                .retryOn(Throwable.class)
+                .noRetryOn(permanent)
+                .renamedFrom(shared("renamedFrom", FanoutHandler::renamedFrom, ""))
+                .delay(shared("delay", FanoutHandler::delay, "0s"))
+                .timeout(shared("timeout", FanoutHandler::timeout, ""))
+                .fromBeginning(methods.stream().anyMatch(method -> method.annotation().fromBeginning()))
+                .transactionPerEvent(methods.stream().anyMatch(NamedMethod::requiresNew))
+                .child()
                 .filter(routes.filter(""));
-        child = option(child, "renamedFrom", FanoutHandler::renamedFrom, ChildSpec::renamedFrom);
-        child = option(
-                child, "delay", FanoutHandler::delay, (spec, text) -> spec.delay(bean().duration("delay", text)));
-        child = option(
-                child,
-                "timeout",
-                FanoutHandler::timeout,
-                (spec, text) -> spec.timeout(bean().duration("timeout", text)));
-        if (methods.stream().anyMatch(method -> method.annotation().fromBeginning())) {
-            child = child.fromBeginning();
-        }
-        if (methods.stream().anyMatch(NamedMethod::requiresNew)) {
-            child = child.transactionPerEvent();
-        }
         return isTransactional() ? child.transactional(this) : child.projection(this);
-    }
-
-    private ChildSpec<Connection> option(
-            ChildSpec<Connection> child,
-            String attribute,
-            Function<FanoutHandler, String> read,
-            BiFunction<ChildSpec<Connection>, String, ChildSpec<Connection>> set) {
-        String value = shared(attribute, read, "");
-        return value.isEmpty() ? child : bean().attribute(attribute, value, text -> set.apply(child, text));
     }
 
     /** Returns the stream that the annotations name, or the empty string. */

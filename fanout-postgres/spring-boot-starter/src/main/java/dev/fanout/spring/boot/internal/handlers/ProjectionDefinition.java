@@ -50,24 +50,20 @@ record ProjectionDefinition(HandlerBean bean, ChildSpec<Connection> child, BeanP
 
     private static ChildSpec<Connection> options(
             HandlerBean bean, FanoutProjection annotation, HandlerMethods methods) {
-        ChildSpec<Connection> named = bean.attribute("name", annotation.name(), ChildSpec::named);
-        ChildSpec<Connection> renamed = bean.attribute(
-                "renamedFrom", annotation.renamedFrom(), text -> text.isEmpty() ? named : named.renamedFrom(text));
-        ChildSpec<Connection> attached = bean.attribute("stream", annotation.stream(), renamed::of);
-        ChildSpec<Connection> delayed =
-                bean.attribute("delay", annotation.delay(), text -> attached.delay(bean.duration("delay", text)));
-        ChildSpec<Connection> retried = bean.retries(
-                        delayed, annotation.retrySchedule(), annotation.retryOn(), annotation.noRetryOn())
+        ChildSpec<Connection> child = ChildAttributes.named(bean, bean.toString(), "name", annotation.name())
+                .renamedFrom(annotation.renamedFrom())
+                .required("stream", annotation.stream(), ChildSpec::of)
+                .delay(annotation.delay())
+                .retrySchedule(annotation.retrySchedule())
+                .retryOn(annotation.retryOn())
+                .noRetryOn(annotation.noRetryOn())
+                .concurrency(annotation.concurrency())
+                .optional("filterFunction", annotation.filterFunction(), ChildSpec::filter)
+                .fromBeginning(annotation.fromBeginning())
+                .child()
                 .retryTransientFailures(annotation.retryTransientFailures());
-        ChildSpec<Connection> parallel = bean.attribute(
-                "concurrency", annotation.concurrency(), text -> retried.concurrency(HandlerBean.number(text)));
-        ChildSpec<Connection> child = bean.attribute(
-                "filterFunction",
-                annotation.filterFunction(),
-                text -> text.isEmpty() ? parallel : parallel.filter(text));
         Filter filter = bean.attribute("filter", annotation.filter(), methods::filter);
         child = filter.equals(Filter.anyType()) ? child : child.filter(filter);
-        child = annotation.latestOnly() ? child.latestOnly() : child;
-        return annotation.fromBeginning() ? child.fromBeginning() : child;
+        return annotation.latestOnly() ? child.latestOnly() : child;
     }
 }

@@ -18,6 +18,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -125,6 +126,13 @@ class AttributeSpellingsTest {
             }
             default -> throw new AssertionError("add the spellings of " + attribute);
         }
+    }
+
+    @Test
+    void the_warning_of_a_missing_unit_names_the_handler(CapturedOutput output) {
+        declare(FanoutHandler.class, new MockEnvironment().withProperty("delay", "30"));
+
+        assertThat(output.getAll()).contains("handler 'mail', attribute delay: 30 has no unit");
     }
 
     private static void assertAlike(Method attribute, String usual, String... others) {

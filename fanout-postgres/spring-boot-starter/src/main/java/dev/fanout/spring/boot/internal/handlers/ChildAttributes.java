@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import dev.fanout.ChildSpec;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.function.BiFunction;
+
+/**
+ * Parses the attributes of a handler, a projection or a consumer into the declaration of a child. Each method takes the
+ * attribute of its name, resolves its placeholders, and names it in a refusal. Immutable.
+ *
+ * @param subject what a warning names as the attributes' owner
+ * @param child the declaration so far
+ */
+record ChildAttributes(HandlerBean bean, String subject, ChildSpec<Connection> child) {
+
+    static ChildAttributes named(HandlerBean bean, String subject, String attribute, String name) {
+        return new ChildAttributes(bean, subject, bean.attribute(attribute, name, ChildSpec::named));
+    }
+
+    ChildAttributes renamedFrom(String value) {
+        return optional("renamedFrom", value, ChildSpec::renamedFrom);
+    }
+
+    ChildAttributes concurrency(String value) {
+        return required("concurrency", value, (spec, text) -> spec.concurrency(HandlerBean.number(text)));
+    }
+
+    ChildAttributes delay(String value) {
+        return required("delay", value, (spec, text) -> spec.delay(HandlerBean.duration(subject, "delay", text)));
+    }
+
+    ChildAttributes timeout(String value) {
+        return optional("timeout", value, (spec, text) -> spec.timeout(HandlerBean.duration(subject, "timeout", text)));
+    }
+
+    ChildAttributes retrySchedule(String value) {
+        return required("retrySchedule", value, (spec, text) -> text.strip().equals("none")
+                ? spec.inheritRetrySchedule(false)
+                : spec.retrySchedule(intervals(text)));
+    }
+
+    private Duration[] intervals(String text) {
+        return text.isBlank()
+                ? new Duration[0]
+                : Arrays.stream(text.split(",", -1))
+                        .map(step -> HandlerBean.duration(subject, "retrySchedule", step))
+                        .toArray(Duration[]::new);
+    }
+
+    @SafeVarargs
+    @SuppressWarnings("varargs") // ChildSpec copies the array
+    final ChildAttributes retryOn(Class<? extends Throwable>... types) {
+        return with(child.retryOn(types));
+    }
+
+    ChildAttributes noRetryOn(Class<? extends Throwable>[] types) {
+        return required("noRetryOn", "", (spec, unused) -> spec.noRetryOn(types));
+    }
+
+    ChildAttributes fromBeginning(boolean value) {
+        return value ? with(child.fromBeginning()) : this;
+    }
+
+    ChildAttributes transactionPerEvent(boolean value) {
+        return value ? with(child.transactionPerEvent()) : this;
+    }
+
+    /** Applies an attribute unless it resolves to the empty string. */
+    ChildAttributes optional(
+            String attribute, String value, BiFunction<ChildSpec<Connection>, String, ChildSpec<Connection>> set) {
+        return required(attribute, value, (spec, text) -> text.isEmpty() ? spec : set.apply(spec, text));
+    }
+
+    ChildAttributes required(
+            String attribute, String value, BiFunction<ChildSpec<Connection>, String, ChildSpec<Connection>> set) {
+        return with(bean.attribute(attribute, value, text -> set.apply(child, text)));
+    }
+
+    private ChildAttributes with(ChildSpec<Connection> changed) {
+        return new ChildAttributes(bean, subject, changed);
+    }
+}
