@@ -157,6 +157,25 @@ public @interface FanoutProjection {
     String concurrency() default "1";
 
     /**
+     * The time after which a call is interrupted and counts as failed.
+     *
+     * @return a duration such as {@code 5m}; empty for the property {@code fanout.handler-timeout}
+     * @see dev.fanout.ChildSpec#timeout(java.time.Duration)
+     * @since 0.8.0
+     */
+    String timeout() default "";
+
+    /**
+     * Whether each event has its own transaction. Otherwise consecutive events may share one. Only for a transactional
+     * projection.
+     *
+     * @return true if events must not share locks, local settings or a rollback
+     * @see dev.fanout.ChildSpec#transactionPerEvent()
+     * @since 0.8.0
+     */
+    boolean transactionPerEvent() default false;
+
+    /**
      * Whether to deliver only the newest event of each entity in a batch. Every event must then carry the entity's whole state.
      *
      * @return true to skip superseded events

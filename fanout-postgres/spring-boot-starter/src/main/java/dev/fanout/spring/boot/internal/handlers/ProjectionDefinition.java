@@ -23,6 +23,10 @@ record ProjectionDefinition(HandlerBean bean, ChildSpec<Connection> child, BeanP
         SkippedErasures erasures = new SkippedErasures(bean, methods, child.name(), rebuildsInPlace);
         BeanProjection projection = BeanProjection.of(new BeanProjection.Declared(bean, role, methods, erasures));
         if (role != Role.TRANSACTIONAL) {
+            if (annotation.transactionPerEvent()) {
+                throw bean.refused("transactionPerEvent needs a transactional projection; set transactional = true,"
+                        + " or remove transactionPerEvent");
+            }
             child = annotation.selfGated() ? child.selfGated(projection) : child.projection(projection);
             return new ProjectionDefinition(bean, child, projection);
         }
@@ -60,6 +64,8 @@ record ProjectionDefinition(HandlerBean bean, ChildSpec<Connection> child, BeanP
                 .concurrency(annotation.concurrency())
                 .optional("filterFunction", annotation.filterFunction(), ChildSpec::filter)
                 .fromBeginning(annotation.fromBeginning())
+                .timeout(annotation.timeout())
+                .transactionPerEvent(annotation.transactionPerEvent())
                 .child()
                 .retryTransientFailures(annotation.retryTransientFailures());
         Filter filter = bean.attribute("filter", annotation.filter(), methods::filter);

@@ -60,6 +60,7 @@ class AttributeSpellingsTest {
             delay = "${delay:0}",
             retrySchedule = "${retrySchedule:}",
             rate = "${rate:}",
+            timeout = "${timeout:}",
             rebuildRate = "${rebuildRate:}",
             concurrency = "${concurrency:1}")
     static class View {
