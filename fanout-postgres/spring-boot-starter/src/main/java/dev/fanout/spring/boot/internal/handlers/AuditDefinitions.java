@@ -40,7 +40,7 @@ final class AuditDefinitions {
 
     /** Returns a projection's child, with its audit if it has one. */
     ChildSpec<Connection> child(ProjectionDefinition definition) {
-        HandlerBean bean = definition.bean();
+        DeclaredBean bean = definition.bean();
         ChildSpec<Connection> child = definition.child();
         FanoutProjection annotation = Objects.requireNonNull(bean.annotation(FanoutProjection.class));
         String settings = bean.text("auditBean", annotation.auditBean());

@@ -12,7 +12,7 @@ import dev.fanout.TransactionalProjection;
 import dev.fanout.spi.ProjectionAdapter;
 import dev.fanout.spi.internal.BatchMethod;
 import dev.fanout.spi.internal.engine.ManagedStore;
-import dev.fanout.spring.boot.internal.handlers.HandlerMethod.Role;
+import dev.fanout.spring.boot.internal.handlers.InvocableMethod.Role;
 import dev.fanout.spring.boot.internal.transaction.SpringDeliveryInterceptor;
 import java.lang.reflect.Modifier;
 import java.sql.Connection;
@@ -40,7 +40,7 @@ sealed class BeanProjection
     private volatile @Nullable ProjectionTarget target;
 
     /** What the bean definition declares. */
-    record Declared(HandlerBean bean, Role role, HandlerMethods methods, SkippedErasures erasures) {}
+    record Declared(DeclaredBean bean, Role role, EventRoutes methods, SkippedErasures erasures) {}
 
     private BeanProjection(Declared declared, Class<?> type, Supplier<Object> instance) {
         this.declared = declared;
@@ -60,7 +60,7 @@ sealed class BeanProjection
         return mayBatch ? new Batching(declared, type, instance) : new BeanProjection(declared, type, instance);
     }
 
-    final HandlerMethods methods() {
+    final EventRoutes methods() {
         return declared.methods();
     }
 
@@ -171,7 +171,7 @@ sealed class BeanProjection
         @Override
         public BeanProjection open(int generation) throws Exception {
             Object opened = Objects.requireNonNull(store().open(generation), "open(..) returned null");
-            BeanProjection projection = of(declared, HandlerBean.targetClass(opened), () -> opened);
+            BeanProjection projection = of(declared, DeclaredBean.targetClass(opened), () -> opened);
             projection.target();
             return projection;
         }

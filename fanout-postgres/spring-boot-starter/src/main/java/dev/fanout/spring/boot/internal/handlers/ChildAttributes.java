@@ -14,9 +14,9 @@ import java.util.function.BiFunction;
  * @param subject what a warning names as the attributes' owner
  * @param child the declaration so far
  */
-record ChildAttributes(HandlerBean bean, String subject, ChildSpec<Connection> child) {
+record ChildAttributes(DeclaredBean bean, String subject, ChildSpec<Connection> child) {
 
-    static ChildAttributes named(HandlerBean bean, String subject, String attribute, String name) {
+    static ChildAttributes named(DeclaredBean bean, String subject, String attribute, String name) {
         return new ChildAttributes(bean, subject, bean.attribute(attribute, name, ChildSpec::named));
     }
 
@@ -25,15 +25,15 @@ record ChildAttributes(HandlerBean bean, String subject, ChildSpec<Connection> c
     }
 
     ChildAttributes concurrency(String value) {
-        return required("concurrency", value, (spec, text) -> spec.concurrency(HandlerBean.number(text)));
+        return required("concurrency", value, (spec, text) -> spec.concurrency(DeclaredBean.number(text)));
     }
 
     ChildAttributes delay(String value) {
-        return required("delay", value, (spec, text) -> spec.delay(HandlerBean.duration(subject, "delay", text)));
+        return required("delay", value, (spec, text) -> spec.delay(DeclaredBean.duration(subject, "delay", text)));
     }
 
     ChildAttributes timeout(String value) {
-        return optional("timeout", value, (spec, text) -> spec.timeout(HandlerBean.duration(subject, "timeout", text)));
+        return optional("timeout", value, (spec, text) -> spec.timeout(DeclaredBean.duration(subject, "timeout", text)));
     }
 
     ChildAttributes retrySchedule(String value) {
@@ -46,7 +46,7 @@ record ChildAttributes(HandlerBean bean, String subject, ChildSpec<Connection> c
         return text.isBlank()
                 ? new Duration[0]
                 : Arrays.stream(text.split(",", -1))
-                        .map(step -> HandlerBean.duration(subject, "retrySchedule", step))
+                        .map(step -> DeclaredBean.duration(subject, "retrySchedule", step))
                         .toArray(Duration[]::new);
     }
 

@@ -10,7 +10,7 @@ import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.spring.boot.FanoutConsumer;
-import dev.fanout.spring.boot.internal.handlers.HandlerMethod.Role;
+import dev.fanout.spring.boot.internal.handlers.InvocableMethod.Role;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.Objects;
@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * @param tenants the tenants that get the instance
  */
 record ConsumerDefinition(
-        HandlerBean bean,
-        HandlerMethods methods,
+        DeclaredBean bean,
+        EventRoutes methods,
         ChildSpec<Connection> queue,
         @Nullable InstanceSpec instance,
         Tenants tenants,
@@ -40,16 +40,16 @@ record ConsumerDefinition(
         ALL
     }
 
-    static ConsumerDefinition of(HandlerBean bean, FanoutConsumer annotation) {
-        HandlerMethods methods = methods(bean, bean.type());
+    static ConsumerDefinition of(DeclaredBean bean, FanoutConsumer annotation) {
+        EventRoutes methods = methods(bean, bean.type());
         int concurrency = bean.attribute(
                 "concurrency",
                 annotation.concurrency(),
                 text -> ConsumerSpec.of(item -> Outcome.applied())
-                        .concurrency(HandlerBean.number(text))
+                        .concurrency(DeclaredBean.number(text))
                         .concurrency());
         Duration lease = bean.attribute(
-                "lease", annotation.lease(), text -> ConsumerSpec.checkLease(HandlerBean.duration(bean.toString(), "lease", text)));
+                "lease", annotation.lease(), text -> ConsumerSpec.checkLease(DeclaredBean.duration(bean.toString(), "lease", text)));
         Tenants tenants = switch (bean.text("tenant", annotation.tenant())) {
             case "" -> Tenants.UNSPECIFIED;
             case FanoutConsumer.ALL_TENANTS -> Tenants.ALL;
@@ -67,12 +67,12 @@ record ConsumerDefinition(
                 lease);
     }
 
-    private static HandlerMethods methods(HandlerBean bean, Class<?> type) {
+    private static EventRoutes methods(DeclaredBean bean, Class<?> type) {
         Class<?> implemented = ConsumerSpec.Handler.class.isAssignableFrom(type) ? ConsumerSpec.Handler.class : null;
-        return HandlerMethods.of(bean, type, Role.CONSUMER, implemented);
+        return EventRoutes.of(bean, type, Role.CONSUMER, implemented);
     }
 
-    private static ChildSpec<Connection> queue(HandlerBean bean, FanoutConsumer annotation) {
+    private static ChildSpec<Connection> queue(DeclaredBean bean, FanoutConsumer annotation) {
         ChildAttributes named = ChildAttributes.named(bean, bean.toString(), "queue", annotation.queue());
         ChildSpec<Connection> queue = named.renamedFrom(annotation.renamedFrom())
                 .optional("stream", annotation.stream(), ChildSpec::of)
@@ -99,7 +99,7 @@ record ConsumerDefinition(
     }
 
     private static @Nullable InstanceSpec instance(
-            HandlerBean bean, FanoutConsumer annotation, HandlerMethods methods, int concurrency) {
+            DeclaredBean bean, FanoutConsumer annotation, EventRoutes methods, int concurrency) {
         if (bean.text("instance", annotation.instance()).equals(FanoutConsumer.ALL_INSTANCES)) {
             if (annotation.fromBeginning()
                     || !(annotation.tenant() + annotation.filter() + annotation.inFlight()).isEmpty()) {
@@ -119,7 +119,7 @@ record ConsumerDefinition(
         InstanceSpec instance = bean.attribute(
                         "inFlight",
                         annotation.inFlight(),
-                        text -> named.inFlight(text.isEmpty() ? concurrency : HandlerBean.number(text)))
+                        text -> named.inFlight(text.isEmpty() ? concurrency : DeclaredBean.number(text)))
                 .filter(filter);
         return annotation.fromBeginning() ? instance.fromBeginning() : instance;
     }
@@ -186,8 +186,8 @@ record ConsumerDefinition(
     /** Obtains and checks the bean. */
     ConsumerSpec consumer(Fanout<?> fanout, SkippedErasures erasures) {
         Object target = bean.instance();
-        HandlerMethods invocable =
-                methods(bean, HandlerBean.targetClass(target)).invocableOn(bean, target, methods);
+        EventRoutes invocable =
+                methods(bean, DeclaredBean.targetClass(target)).invocableOn(bean, target, methods);
         SkippedItems skipped = new SkippedItems(fanout, bean, queue.name());
         ConsumerSpec.Handler handler = target instanceof ConsumerSpec.Handler own
                 ? own

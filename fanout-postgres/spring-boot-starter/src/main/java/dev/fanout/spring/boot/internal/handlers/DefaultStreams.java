@@ -56,7 +56,7 @@ final class DefaultStreams {
     }
 
     /** Returns the stream that a handler reads, and declares it if necessary. */
-    String streamOf(NamedHandler handler, @Nullable String formerName) {
+    String streamOf(HandlerDefinition handler, @Nullable String formerName) {
         if (!handler.stream().isEmpty()) {
             noteRoutes(handler.stream(), handler.entities());
             return handler.stream();
@@ -113,7 +113,7 @@ final class DefaultStreams {
         return layout.attachments().stream().anyMatch(child -> child.stream() == stream.no());
     }
 
-    private String select(NamedHandler handler) {
+    private String select(HandlerDefinition handler) {
         String first = handler.entities().first();
         List<String> names = carriers(handler.entities());
         if (names.isEmpty()) {

@@ -36,7 +36,7 @@ final class EventClasses {
     }
 
     /** Like {@link #of}, but replaces each abstract type without the annotation by its annotated subtypes, if it has any. */
-    static List<Class<?>> receivedBy(HandlerMethod method, BeanFactory beans, ResourceLoader resources) {
+    static List<Class<?>> receivedBy(InvocableMethod method, BeanFactory beans, ResourceLoader resources) {
         ResolvableType parameter = ResolvableType.forType(method.payloadType());
         Set<Class<?>> received = new LinkedHashSet<>();
         for (Class<?> type : of(method.payloadClass()).toList()) {

@@ -43,10 +43,10 @@ final class EventSubclasses {
         check.warn();
     }
 
-    private void add(NamedHandler handler) {
+    private void add(HandlerDefinition handler) {
         boolean handled =
                 handler.methods().stream().anyMatch(method -> method.payloads().containsKey(type));
-        for (NamedMethod method : handler.methods()) {
+        for (FanoutHandlerMethod method : handler.methods()) {
             addDecoded(handler.name(), method.payloads().get(type));
             if (!handled && method.handler().payloadClass().isAssignableFrom(published)) {
                 receiveNothing.add(handler.name());
@@ -54,8 +54,8 @@ final class EventSubclasses {
         }
     }
 
-    private void add(String child, HandlerMethods methods) {
-        for (HandlerMethod method : methods.handlers()) {
+    private void add(String child, EventRoutes methods) {
+        for (InvocableMethod method : methods.handlers()) {
             OnEvent annotation = AnnotatedElementUtils.findMergedAnnotation(method.method(), OnEvent.class);
             // A method that names its event types has chosen both them and the class.
             if (annotation == null || annotation.value().length > 0) {

@@ -44,13 +44,13 @@ public final class HandlerHints implements ReflectiveProcessor {
     private void registerBean(ReflectionHints hints, Class<?> bean) {
         hints.registerType(bean, MemberCategory.INVOKE_PUBLIC_METHODS);
         // Only the bean's class resolves a payload type that a superclass declares as a type variable.
-        HandlerMethods.annotated(bean, OnEvent.class).forEach(method -> registerHandler(hints, method, bean));
+        EventRoutes.annotated(bean, OnEvent.class).forEach(method -> registerHandler(hints, method, bean));
     }
 
     private void registerHandler(ReflectionHints hints, Method method, Class<?> owner) {
         hints.registerMethod(method, ExecutableMode.INVOKE);
         for (Type parameter : method.getGenericParameterTypes()) {
-            if (!HandlerMethod.SUPPLIED.contains(parameter)) {
+            if (!InvocableMethod.SUPPLIED.contains(parameter)) {
                 binding.registerReflectionHints(hints, GenericTypeResolver.resolveType(parameter, owner));
                 if (parameter instanceof Class<?> type) {
                     EventClasses.of(type).forEach(event -> binding.registerReflectionHints(hints, event));

@@ -53,7 +53,7 @@ public final class HandlerRegistry
     private final ConfigurableListableBeanFactory factory;
     private final PropertyResolver properties;
     private final ResourceLoader resources;
-    private final List<NamedHandler> handlers;
+    private final List<HandlerDefinition> handlers;
     private final List<ProjectionDefinition> projections = new ArrayList<>();
     private final List<ConsumerDefinition> consumers = new ArrayList<>();
     private final List<ConfiguredSink> sinks = new ArrayList<>();
@@ -73,9 +73,9 @@ public final class HandlerRegistry
         this.factory = factory;
         this.properties = properties;
         this.resources = resources;
-        List<HandlerBean> beans = HandlerBean.all(factory, properties);
+        List<DeclaredBean> beans = DeclaredBean.all(factory, properties);
         beans.forEach(this::read);
-        this.handlers = NamedHandler.all(beans, resources);
+        this.handlers = HandlerDefinition.all(beans, resources);
     }
 
     /**
@@ -85,7 +85,7 @@ public final class HandlerRegistry
      */
     public void add(ConfiguredSink sink) {
         sinks.add(sink);
-        read(new HandlerBean(sink.toString(), sink.type(), factory, properties, sink));
+        read(new DeclaredBean(sink.toString(), sink.type(), factory, properties, sink));
     }
 
     /** {@return the sinks from the properties} */
@@ -100,7 +100,7 @@ public final class HandlerRegistry
         }
     }
 
-    private void read(HandlerBean bean) {
+    private void read(DeclaredBean bean) {
         FanoutProjection projection = bean.annotation(FanoutProjection.class);
         FanoutConsumer consumer = bean.annotation(FanoutConsumer.class);
         if (projection != null && consumer != null) {
@@ -120,11 +120,11 @@ public final class HandlerRegistry
         return projections;
     }
 
-    List<NamedHandler> handlers() {
+    List<HandlerDefinition> handlers() {
         return handlers;
     }
 
-    private Stream<NamedMethod> namedMethods() {
+    private Stream<FanoutHandlerMethod> namedMethods() {
         return handlers.stream().flatMap(handler -> handler.methods().stream());
     }
 
@@ -136,7 +136,7 @@ public final class HandlerRegistry
     @Override
     public Stream<String> transactionalBeans() {
         return namedMethods()
-                .filter(NamedMethod::transactional)
+                .filter(FanoutHandlerMethod::transactional)
                 .map(method -> method.bean().name());
     }
 
@@ -150,7 +150,7 @@ public final class HandlerRegistry
 
     @Override
     public void customize(FanoutBuilder<Connection> builder) {
-        Map<String, HandlerBean> owners = new HashMap<>();
+        Map<String, DeclaredBean> owners = new HashMap<>();
         AuditDefinitions definitions = new AuditDefinitions(factory);
         RateDefinitions rates = new RateDefinitions(factory.getBean(FanoutProperties.class), consumers);
         for (ProjectionDefinition projection : projections) {
@@ -179,10 +179,10 @@ public final class HandlerRegistry
 
     /** Selects the streams last, because any customizer may declare one. */
     private void declareHandlers(
-            FanoutBuilder<Connection> builder, RateDefinitions rates, Map<String, HandlerBean> owners) {
-        Map<NamedHandler, ChildSpec<Connection>> children = new LinkedHashMap<>();
+            FanoutBuilder<Connection> builder, RateDefinitions rates, Map<String, DeclaredBean> owners) {
+        Map<HandlerDefinition, ChildSpec<Connection>> children = new LinkedHashMap<>();
         Set<String> entities = EventClasses.entityTypes(factory, resources);
-        for (NamedHandler handler : handlers) {
+        for (HandlerDefinition handler : handlers) {
             children.put(handler, rates.projection(handler.bean(), handler.child(), "", ""));
             entities.addAll(handler.entities());
             if (handler.isTransactional() && handler.isSerial()) {
@@ -208,7 +208,7 @@ public final class HandlerRegistry
         });
     }
 
-    private static HandlerDeclarations.Handler describe(NamedHandler handler) {
+    private static HandlerDeclarations.Handler describe(HandlerDefinition handler) {
         List<String> classes = handler.methods().stream()
                 .map(method -> method.bean().type().getName())
                 .distinct()
@@ -225,8 +225,8 @@ public final class HandlerRegistry
     }
 
     private Stream<String> subscribedStreams() {
-        return HandlerBean.all(factory, properties).stream()
-                .flatMap(bean -> HandlerMethods.annotated(bean, FanoutSubscriber.class).stream()
+        return DeclaredBean.all(factory, properties).stream()
+                .flatMap(bean -> EventRoutes.annotated(bean, FanoutSubscriber.class).stream()
                         .map(method -> bean.text("stream", SubscriberMethod.annotationOf(method).stream())));
     }
 
@@ -249,10 +249,10 @@ public final class HandlerRegistry
 
     private static void declare(
             FanoutBuilder<Connection> builder,
-            HandlerBean bean,
+            DeclaredBean bean,
             ChildSpec<Connection> child,
-            Map<String, HandlerBean> owners) {
-        HandlerBean other = owners.putIfAbsent(child.name(), bean);
+            Map<String, DeclaredBean> owners) {
+        DeclaredBean other = owners.putIfAbsent(child.name(), bean);
         if (other != null) {
             throw bean.refused(other + " also uses the name '" + child.name()
                     + "'; the cursor is stored under the name, so give each bean its own");
@@ -267,7 +267,7 @@ public final class HandlerRegistry
 
     @Override
     public void afterSingletonsInstantiated() {
-        List<HandlerBean> beans = HandlerBean.all(factory, properties);
+        List<DeclaredBean> beans = DeclaredBean.all(factory, properties);
         beans.forEach(HandlerRegistry::checkNoStrayHandler);
         checkHandlers();
         projections.forEach(projection -> requireDeclared(projection.bean()));
@@ -303,15 +303,15 @@ public final class HandlerRegistry
     }
 
     private void checkHandlers() {
-        for (NamedHandler handler : handlers) {
+        for (HandlerDefinition handler : handlers) {
             requireDeclared(handler.bean());
             if (handler.isTransactional()) {
                 requireSpringTransactions(handler.bean());
             }
             handler.resolve();
         }
-        for (HandlerBean bean : HandlerBean.all(factory, properties)) {
-            NamedMethod.of(bean, resources).forEach(this::checkHandler);
+        for (DeclaredBean bean : DeclaredBean.all(factory, properties)) {
+            FanoutHandlerMethod.of(bean, resources).forEach(this::checkHandler);
             NamedReset.of(bean).forEach(this::checkReset);
         }
     }
@@ -328,7 +328,7 @@ public final class HandlerRegistry
     }
 
     /** Checks a method of a bean's class, which may differ from the type that its definition declares. */
-    private void checkHandler(NamedMethod actual) {
+    private void checkHandler(FanoutHandlerMethod actual) {
         Method method = actual.handler().method();
         if (namedMethods().noneMatch(actual::matches)) {
             throw actual.bean()
@@ -357,17 +357,17 @@ public final class HandlerRegistry
 
     /** Returns whether a handler or an {@code @OnEvent} method takes this class, or one of the application's classes above it. */
     boolean takes(Class<?> payload) {
-        Stream<HandlerMethod> onEvent = Stream.concat(
+        Stream<InvocableMethod> onEvent = Stream.concat(
                         projections.stream().map(one -> one.projection().methods()),
                         consumers.stream().map(ConsumerDefinition::methods))
                 .flatMap(methods -> methods.handlers().stream());
-        return Stream.concat(onEvent, namedMethods().map(NamedMethod::handler))
-                .map(HandlerMethod::payloadClass)
+        return Stream.concat(onEvent, namedMethods().map(FanoutHandlerMethod::handler))
+                .map(InvocableMethod::payloadClass)
                 .anyMatch(taken ->
                         taken.isAssignableFrom(payload) && !taken.getName().startsWith("java."));
     }
 
-    private void requireDeclared(HandlerBean bean) {
+    private void requireDeclared(DeclaredBean bean) {
         factory.getBeansOfType(Fanout.class, false, false); // builds a lazy engine
         if (!declared) {
             throw bean.refused(
@@ -377,7 +377,7 @@ public final class HandlerRegistry
     }
 
     /** Without the customizer, a JdbcTemplate in the projection would commit on its own and repeat after a failure. */
-    private void requireSpringTransactions(HandlerBean bean) {
+    private void requireSpringTransactions(DeclaredBean bean) {
         String problem = "its effects would not join the delivery's transaction; ";
         if (!DataSourceSelection.isDetermined(factory)) {
             throw bean.refused(problem + "mark the DataSource that fanout uses as @Primary or @FanoutDataSource");
@@ -391,9 +391,9 @@ public final class HandlerRegistry
         }
     }
 
-    private static void checkNoStrayHandler(HandlerBean bean) {
-        List<Method> methods = new ArrayList<>(HandlerMethods.annotated(bean, OnEvent.class));
-        HandlerMethods.annotated(bean, OnReset.class).stream()
+    private static void checkNoStrayHandler(DeclaredBean bean) {
+        List<Method> methods = new ArrayList<>(EventRoutes.annotated(bean, OnEvent.class));
+        EventRoutes.annotated(bean, OnReset.class).stream()
                 .filter(NamedReset::isUnnamed)
                 .forEach(methods::add);
         if (!methods.isEmpty()

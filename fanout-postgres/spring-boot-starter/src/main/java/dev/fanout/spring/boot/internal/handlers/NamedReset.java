@@ -2,17 +2,17 @@
 package dev.fanout.spring.boot.internal.handlers;
 
 import dev.fanout.spring.boot.OnReset;
-import dev.fanout.spring.boot.internal.handlers.HandlerMethod.Role;
+import dev.fanout.spring.boot.internal.handlers.InvocableMethod.Role;
 import java.lang.reflect.Method;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 
 /** An {@link OnReset} method that names a handler. */
-record NamedReset(HandlerBean bean, Method method, String name) {
+record NamedReset(DeclaredBean bean, Method method, String name) {
 
-    static Stream<NamedReset> of(HandlerBean bean) {
-        return HandlerMethods.annotated(bean, OnReset.class).stream()
+    static Stream<NamedReset> of(DeclaredBean bean) {
+        return EventRoutes.annotated(bean, OnReset.class).stream()
                 .filter(method -> !isUnnamed(method))
                 .map(method -> new NamedReset(bean, method, bean.text("value", value(method))));
     }
@@ -27,8 +27,8 @@ record NamedReset(HandlerBean bean, Method method, String name) {
     }
 
     /** Obtains the bean and checks the method. */
-    HandlerMethod invocable(boolean transactional) {
-        return HandlerMethod.onReset(bean, bean.type(), method, transactional ? Role.TRANSACTIONAL : Role.PROJECTION)
+    InvocableMethod invocable(boolean transactional) {
+        return InvocableMethod.onReset(bean, bean.type(), method, transactional ? Role.TRANSACTIONAL : Role.PROJECTION)
                 .invocableOn(bean, bean.instance());
     }
 }

@@ -7,17 +7,17 @@ import dev.fanout.Generations;
 import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.spring.boot.FanoutProjection;
-import dev.fanout.spring.boot.internal.handlers.HandlerMethod.Role;
+import dev.fanout.spring.boot.internal.handlers.InvocableMethod.Role;
 import java.sql.Connection;
 import org.springframework.core.ResolvableType;
 
 /** Translates a {@link FanoutProjection} annotation into the declaration of a child. */
-record ProjectionDefinition(HandlerBean bean, ChildSpec<Connection> child, BeanProjection projection) {
+record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, BeanProjection projection) {
 
-    static ProjectionDefinition of(HandlerBean bean, FanoutProjection annotation) {
+    static ProjectionDefinition of(DeclaredBean bean, FanoutProjection annotation) {
         Role role = role(bean, annotation);
-        HandlerMethods methods =
-                HandlerMethods.of(bean, bean.type(), role, ProjectionTarget.interfaceOf(bean.type(), role));
+        EventRoutes methods =
+                EventRoutes.of(bean, bean.type(), role, ProjectionTarget.interfaceOf(bean.type(), role));
         ChildSpec<Connection> child = options(bean, annotation, methods);
         boolean rebuildsInPlace = methods.canReset() && !Generations.class.isAssignableFrom(bean.type());
         SkippedErasures erasures = new SkippedErasures(bean, methods, child.name(), rebuildsInPlace);
@@ -37,7 +37,7 @@ record ProjectionDefinition(HandlerBean bean, ChildSpec<Connection> child, BeanP
         return new ProjectionDefinition(bean, child.transactional(projection), projection);
     }
 
-    private static Role role(HandlerBean bean, FanoutProjection annotation) {
+    private static Role role(DeclaredBean bean, FanoutProjection annotation) {
         if (!TransactionalProjection.class.isAssignableFrom(bean.type())) {
             return annotation.transactional() ? Role.TRANSACTIONAL : Role.PROJECTION;
         }
@@ -53,7 +53,7 @@ record ProjectionDefinition(HandlerBean bean, ChildSpec<Connection> child, BeanP
     }
 
     private static ChildSpec<Connection> options(
-            HandlerBean bean, FanoutProjection annotation, HandlerMethods methods) {
+            DeclaredBean bean, FanoutProjection annotation, EventRoutes methods) {
         ChildSpec<Connection> child = ChildAttributes.named(bean, bean.toString(), "name", annotation.name())
                 .renamedFrom(annotation.renamedFrom())
                 .required("stream", annotation.stream(), ChildSpec::of)

@@ -6,7 +6,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.spi.internal.BatchMethod;
-import dev.fanout.spring.boot.internal.handlers.HandlerMethod.Role;
+import dev.fanout.spring.boot.internal.handlers.InvocableMethod.Role;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.util.List;
@@ -18,30 +18,30 @@ import org.springframework.util.ClassUtils;
 /** Calls a projection bean, or one of its generations, through the interface that it implements or through its annotated methods. */
 final class ProjectionTarget {
 
-    private final HandlerBean bean;
+    private final DeclaredBean bean;
     private final Object instance;
     private final @Nullable Class<?> implemented;
-    private final HandlerMethods methods;
+    private final EventRoutes methods;
     private final SkippedErasures erasures;
     private final boolean batches;
     private final boolean resets;
 
-    ProjectionTarget(HandlerBean bean, Object instance, Role role, HandlerMethods declared, SkippedErasures erasures) {
+    ProjectionTarget(DeclaredBean bean, Object instance, Role role, EventRoutes declared, SkippedErasures erasures) {
         // A proxy overrides every method, so only the class behind it shows which defaults are in use.
-        Class<?> type = HandlerBean.targetClass(instance);
+        Class<?> type = DeclaredBean.targetClass(instance);
         this.bean = bean;
         this.instance = instance;
         this.implemented = interfaceOf(type, role);
-        this.methods = HandlerMethods.of(bean, type, role, implemented).invocableOn(bean, instance, declared);
+        this.methods = EventRoutes.of(bean, type, role, implemented).invocableOn(bean, instance, declared);
         this.erasures = erasures;
         this.batches = overridesBatch(type, role);
         this.resets = implemented == null ? methods.canReset() : overridesReset(type, implemented);
         if (role == Role.TRANSACTIONAL) {
             Stream<Method> handlers = implemented == null
-                    ? methods.handlers().stream().map(HandlerMethod::method)
+                    ? methods.handlers().stream().map(InvocableMethod::method)
                     : Stream.of(implemented.getMethods())
                             .filter(method -> method.getName().equals("apply") && (batches || !method.isDefault()));
-            handlers.forEach(method -> HandlerMethod.warnOfRetryAdvice(bean, type, method));
+            handlers.forEach(method -> InvocableMethod.warnOfRetryAdvice(bean, type, method));
         }
     }
 

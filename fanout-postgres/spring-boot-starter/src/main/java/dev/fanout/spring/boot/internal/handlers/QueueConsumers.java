@@ -37,7 +37,7 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
     private final List<ConsumerDefinition> remote;
 
     private final List<ProjectionDefinition> projections;
-    private final List<NamedHandler> handlers;
+    private final List<HandlerDefinition> handlers;
     private final IgnoredTenants ignoredTenants;
     private final HandlerShutdown shutdown;
     private final List<Subscription> subscriptions = new ArrayList<>();

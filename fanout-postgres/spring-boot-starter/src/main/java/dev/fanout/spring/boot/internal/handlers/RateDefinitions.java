@@ -33,12 +33,12 @@ final class RateDefinitions {
         this.consumers = consumers;
     }
 
-    ChildSpec<Connection> projection(HandlerBean bean, ChildSpec<Connection> child) {
+    ChildSpec<Connection> projection(DeclaredBean bean, ChildSpec<Connection> child) {
         FanoutProjection annotation = Objects.requireNonNull(bean.annotation(FanoutProjection.class));
         return projection(bean, child, annotation.rate(), annotation.rebuildRate());
     }
 
-    ChildSpec<Connection> projection(HandlerBean bean, ChildSpec<Connection> child, String rate, String rebuildRate) {
+    ChildSpec<Connection> projection(DeclaredBean bean, ChildSpec<Connection> child, String rate, String rebuildRate) {
         FanoutProperties.RateLimit values = valuesOf(child);
         ChildSpec<Connection> limited = property(child, "rate", values.rate())
                 .or(() -> attribute(bean, "rate", rate))
@@ -106,7 +106,7 @@ final class RateDefinitions {
         return attribute(consumer.bean(), "rate", annotation.rate());
     }
 
-    private static Optional<Rate> attribute(HandlerBean bean, String name, String text) {
+    private static Optional<Rate> attribute(DeclaredBean bean, String name, String text) {
         return bean.attribute(name, text, RateDefinitions::parse);
     }
 

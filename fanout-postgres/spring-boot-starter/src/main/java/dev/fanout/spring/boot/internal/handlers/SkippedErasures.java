@@ -25,8 +25,8 @@ final class SkippedErasures {
     private static final Duration VALIDITY = Duration.ofDays(30);
     private static final Duration REPORT_INTERVAL = Duration.ofSeconds(1);
 
-    private final HandlerBean bean;
-    private final HandlerMethods methods;
+    private final DeclaredBean bean;
+    private final EventRoutes methods;
     private final String child;
     private final boolean endsWithReset;
     private final Map<String, Long> reportedAt = new ConcurrentHashMap<>();
@@ -38,7 +38,7 @@ final class SkippedErasures {
      * @param child the child's name, followed by the instance if a queue has several beans
      * @param endsWithReset whether a rebuild calls the bean's {@code @OnReset} method
      */
-    SkippedErasures(HandlerBean bean, HandlerMethods methods, String child, boolean endsWithReset) {
+    SkippedErasures(DeclaredBean bean, EventRoutes methods, String child, boolean endsWithReset) {
         this.bean = bean;
         this.methods = methods;
         this.child = child.substring(0, Math.min(child.length(), 200));

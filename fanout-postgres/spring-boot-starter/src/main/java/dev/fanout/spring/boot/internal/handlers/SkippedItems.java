@@ -23,12 +23,12 @@ final class SkippedItems {
                     + " narrow the instances' filters, or add an empty @OnEvent method for these types";
 
     private final Fanout<?> fanout;
-    private final HandlerBean bean;
+    private final DeclaredBean bean;
     private final String queue;
     private Set<String> types = Set.of();
     private long reportedAt;
 
-    SkippedItems(Fanout<?> fanout, HandlerBean bean, String queue) {
+    SkippedItems(Fanout<?> fanout, DeclaredBean bean, String queue) {
         this.fanout = fanout;
         this.bean = bean;
         this.queue = queue;

@@ -49,8 +49,8 @@ public final class SubscriberBeans implements SmartInitializingSingleton, SmartL
 
     @Override
     public synchronized void afterSingletonsInstantiated() {
-        for (HandlerBean bean : HandlerBean.all(factory, properties)) {
-            HandlerMethods.annotated(bean, FanoutSubscriber.class)
+        for (DeclaredBean bean : DeclaredBean.all(factory, properties)) {
+            EventRoutes.annotated(bean, FanoutSubscriber.class)
                     .forEach(method -> methods.add(new SubscriberMethod(fanout, bean, method)));
         }
     }

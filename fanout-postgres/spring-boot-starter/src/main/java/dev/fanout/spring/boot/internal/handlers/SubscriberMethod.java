@@ -34,10 +34,10 @@ final class SubscriberMethod implements Subscriber {
     private static final String NO_POSITION = "0";
 
     private final Fanout<?> fanout;
-    private final HandlerBean bean;
+    private final DeclaredBean bean;
     private final Object instance;
-    private final HandlerMethod handler;
-    private final HandlerMethod gapHandler;
+    private final InvocableMethod handler;
+    private final InvocableMethod gapHandler;
     private final @Nullable Type payload;
     private final String stream;
     private final Filter filter;
@@ -45,7 +45,7 @@ final class SubscriberMethod implements Subscriber {
     private volatile boolean stopped;
     private volatile CompletableFuture<Void> lastCall = CompletableFuture.completedFuture(null);
 
-    SubscriberMethod(Fanout<?> fanout, HandlerBean bean, Method method) {
+    SubscriberMethod(Fanout<?> fanout, DeclaredBean bean, Method method) {
         FanoutSubscriber annotation = annotationOf(method);
         if (!bean.factory().isSingleton(bean.name())) {
             throw bean.refused(method, "a subscription calls one object; make the bean a singleton");
@@ -53,7 +53,7 @@ final class SubscriberMethod implements Subscriber {
         this.fanout = fanout;
         this.bean = bean;
         this.instance = bean.instance();
-        this.handler = HandlerMethod.subscriber(bean, bean.type(), method).invocableOn(bean, instance);
+        this.handler = InvocableMethod.subscriber(bean, bean.type(), method).invocableOn(bean, instance);
         List<Method> gapMethods = gapMethods(bean.type(), method);
         if (gapMethods.size() != 1) {
             throw bean.refused(
@@ -63,7 +63,7 @@ final class SubscriberMethod implements Subscriber {
                             + "'; correct the name, or add a method that discards what the bean has derived from the stream");
         }
         this.gapHandler =
-                HandlerMethod.onGap(bean, bean.type(), gapMethods.get(0)).invocableOn(bean, instance);
+                InvocableMethod.onGap(bean, bean.type(), gapMethods.get(0)).invocableOn(bean, instance);
         this.payload = handler.payloadType();
         this.stream = bean.text("stream", annotation.stream());
         this.filter = filter(bean, method, annotation.types(), payload);
@@ -91,7 +91,7 @@ final class SubscriberMethod implements Subscriber {
         return List.copyOf(MethodIntrospector.selectMethods(owner, named));
     }
 
-    private static Filter filter(HandlerBean bean, Method method, String[] types, @Nullable Type payload) {
+    private static Filter filter(DeclaredBean bean, Method method, String[] types, @Nullable Type payload) {
         String[] patterns =
                 Arrays.stream(types).map(type -> bean.text("types", type)).toArray(String[]::new);
         if (patterns.length == 0 && payload != null) {
@@ -168,6 +168,6 @@ final class SubscriberMethod implements Subscriber {
 
     @Override
     public String toString() {
-        return bean + ", method " + HandlerBean.signature(handler.method());
+        return bean + ", method " + DeclaredBean.signature(handler.method());
     }
 }

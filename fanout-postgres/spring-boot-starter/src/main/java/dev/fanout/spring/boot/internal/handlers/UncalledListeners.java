@@ -53,14 +53,14 @@ public final class UncalledListeners implements ApplicationListener<ApplicationE
         }
         ResolvableType type = ResolvableType.forInstance(event);
         if (checked.add(type)) {
-            for (HandlerBean bean : HandlerBean.all(factory, properties)) {
-                HandlerMethods.annotated(bean, TransactionalEventListener.class)
+            for (DeclaredBean bean : DeclaredBean.all(factory, properties)) {
+                EventRoutes.annotated(bean, TransactionalEventListener.class)
                         .forEach(method -> check(bean, method, type));
             }
         }
     }
 
-    private static void check(HandlerBean bean, Method method, ResolvableType event) {
+    private static void check(DeclaredBean bean, Method method, ResolvableType event) {
         TransactionalEventListener listener = Objects.requireNonNull(
                 AnnotatedElementUtils.findMergedAnnotation(method, TransactionalEventListener.class));
         if (!listener.fallbackExecution()
@@ -68,7 +68,7 @@ public final class UncalledListeners implements ApplicationListener<ApplicationE
             LOG.warn(
                     "{}, method {} is not called, because a fanout handler published its event without a transaction. Add @Transactional to that handler",
                     bean,
-                    HandlerBean.signature(method));
+                    DeclaredBean.signature(method));
         }
     }
 }

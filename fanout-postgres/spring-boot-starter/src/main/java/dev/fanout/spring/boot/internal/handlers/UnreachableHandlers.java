@@ -35,8 +35,8 @@ final class UnreachableHandlers {
 
     /** Checks the methods and the filter of a bean. The stream is null if its queue is declared elsewhere. */
     static void check(
-            HandlerBean bean, HandlerMethods methods, String child, @Nullable String stream, @Nullable Filter filter) {
-        List<HandlerMethod> handlers = methods.handlers();
+            DeclaredBean bean, EventRoutes methods, String child, @Nullable String stream, @Nullable Filter filter) {
+        List<InvocableMethod> handlers = methods.handlers();
         handlers.forEach(
                 handler -> check(bean, handler, type -> methods.decodes(type, handler.payloadClass()), child, stream));
         if (filter != null && !handlers.isEmpty()) {
@@ -44,14 +44,14 @@ final class UnreachableHandlers {
                 checkCondition(
                         bean,
                         condition,
-                        handlers.stream().map(HandlerMethod::payloadClass).toList());
+                        handlers.stream().map(InvocableMethod::payloadClass).toList());
             }
         }
     }
 
     static void check(
-            HandlerBean bean,
-            HandlerMethod handler,
+            DeclaredBean bean,
+            InvocableMethod handler,
             Predicate<String> receives,
             String child,
             @Nullable String stream) {
@@ -60,7 +60,7 @@ final class UnreachableHandlers {
         if (event == null) {
             return;
         }
-        String start = bean + ", method " + HandlerBean.signature(handler.method()) + " receives no published "
+        String start = bean + ", method " + DeclaredBean.signature(handler.method()) + " receives no published "
                 + payload.getSimpleName();
         if (!receives.test(event.type())) {
             // The subclasses of an annotated class may have types of their own.
@@ -90,7 +90,7 @@ final class UnreachableHandlers {
     }
 
     /** Finds the stream that the events are appended to. Asks the database, because other services can add entity types. */
-    private static Optional<Inspector.Stream> origin(HandlerBean bean, String child, @Nullable String stream) {
+    private static Optional<Inspector.Stream> origin(DeclaredBean bean, String child, @Nullable String stream) {
         Inspector.Topology topology;
         try {
             Fanout<?> fanout = bean.factory().getBeanProvider(Fanout.class).getIfUnique();
@@ -127,7 +127,7 @@ final class UnreachableHandlers {
     }
 
     /** A class without {@link FanoutEvent} may show only a part of the payload, so there only a similar name counts. */
-    private static void checkCondition(HandlerBean bean, Filter.Condition condition, List<Class<?>> payloads) {
+    private static void checkCondition(DeclaredBean bean, Filter.Condition condition, List<Class<?>> payloads) {
         String key = condition.path().replaceFirst("^payload\\.([^.\\[]+).*", "$1");
         List<String> names = new ArrayList<>();
         List<AnnotatedElement> members = new ArrayList<>();

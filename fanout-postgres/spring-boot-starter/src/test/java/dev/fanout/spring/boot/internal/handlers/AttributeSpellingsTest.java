@@ -165,7 +165,7 @@ class AttributeSpellingsTest {
                     bean(View.class, environment), View.class.getAnnotation(FanoutProjection.class));
             return settings(new RateDefinitions(properties, List.of()).projection(view.bean(), view.child()));
         }
-        return settings(NamedHandler.all(List.of(bean(Mail.class, environment)), new DefaultResourceLoader())
+        return settings(HandlerDefinition.all(List.of(bean(Mail.class, environment)), new DefaultResourceLoader())
                 .get(0)
                 .child());
     }
@@ -175,9 +175,9 @@ class AttributeSpellingsTest {
                 child.delay(), child.timeout(), child.retryIntervals(), child.concurrency(), child.rates());
     }
 
-    private static HandlerBean bean(Class<?> type, MockEnvironment environment) {
+    private static DeclaredBean bean(Class<?> type, MockEnvironment environment) {
         DefaultListableBeanFactory factory = new DefaultListableBeanFactory();
         factory.registerBeanDefinition("example", new RootBeanDefinition(type));
-        return HandlerBean.all(factory, environment).get(0);
+        return DeclaredBean.all(factory, environment).get(0);
     }
 }

@@ -30,7 +30,7 @@ import org.springframework.util.ClassUtils;
  * @param type the bean's class, or the return type of its {@code @Bean} method
  * @param sink the sink from the properties that takes the place of a bean definition, if any
  */
-record HandlerBean(
+record DeclaredBean(
         String name,
         Class<?> type,
         ConfigurableListableBeanFactory factory,
@@ -38,8 +38,8 @@ record HandlerBean(
         @Nullable ConfiguredSink sink) {
 
     /** Lists every bean whose type is known without creating it. A scoped proxy is listed once, as its target. */
-    static List<HandlerBean> all(ConfigurableListableBeanFactory factory, PropertyResolver properties) {
-        List<HandlerBean> beans = new ArrayList<>();
+    static List<DeclaredBean> all(ConfigurableListableBeanFactory factory, PropertyResolver properties) {
+        List<DeclaredBean> beans = new ArrayList<>();
         for (String name : factory.getBeanDefinitionNames()) {
             if (factory.getBeanDefinition(name).isAbstract()
                     || factory.containsBeanDefinition(ScopedProxyUtils.getTargetBeanName(name))) {
@@ -50,7 +50,7 @@ record HandlerBean(
                     ? factory.getType(name, false)
                     : targetClass(singleton);
             if (type != null) {
-                beans.add(new HandlerBean(name, ClassUtils.getUserClass(type), factory, properties, null));
+                beans.add(new DeclaredBean(name, ClassUtils.getUserClass(type), factory, properties, null));
             }
         }
         return beans;

@@ -7,7 +7,7 @@ import dev.fanout.Outcome;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.spring.boot.OnReset;
-import dev.fanout.spring.boot.internal.handlers.HandlerMethod.Role;
+import dev.fanout.spring.boot.internal.handlers.InvocableMethod.Role;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
 import java.sql.Connection;
@@ -25,7 +25,7 @@ import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 
 /** The annotated methods of a class, and the routing of event types to them. Immutable. */
-final class HandlerMethods {
+final class EventRoutes {
 
     private static final String ANY_TYPE = "*";
 
@@ -35,11 +35,11 @@ final class HandlerMethods {
             .thenComparingInt(route -> -route.pattern().length());
 
     private final List<Route> routes;
-    private final @Nullable HandlerMethod reset;
+    private final @Nullable InvocableMethod reset;
 
-    private record Route(String pattern, Filter types, HandlerMethod handler) {}
+    private record Route(String pattern, Filter types, InvocableMethod handler) {}
 
-    private HandlerMethods(List<Route> routes, @Nullable HandlerMethod reset) {
+    private EventRoutes(List<Route> routes, @Nullable InvocableMethod reset) {
         this.routes = routes;
         this.reset = reset;
     }
@@ -49,7 +49,7 @@ final class HandlerMethods {
      *
      * @param implemented the handler interface that the class implements instead of having annotated methods, or null
      */
-    static HandlerMethods of(HandlerBean bean, Class<?> type, Role role, @Nullable Class<?> implemented) {
+    static EventRoutes of(DeclaredBean bean, Class<?> type, Role role, @Nullable Class<?> implemented) {
         List<Method> handlers = annotated(type, OnEvent.class);
         List<Method> resets = annotated(type, OnReset.class).stream()
                 .filter(NamedReset::isUnnamed)
@@ -67,16 +67,16 @@ final class HandlerMethods {
         }
         if (resets.size() > 1) {
             throw bean.refused(
-                    resets.get(1), HandlerBean.signature(resets.get(0)) + " also has @OnReset; keep one such method");
+                    resets.get(1), DeclaredBean.signature(resets.get(0)) + " also has @OnReset; keep one such method");
         }
-        return new HandlerMethods(
+        return new EventRoutes(
                 routes(bean, type, role, handlers),
-                resets.isEmpty() ? null : HandlerMethod.onReset(bean, type, resets.get(0), role));
+                resets.isEmpty() ? null : InvocableMethod.onReset(bean, type, resets.get(0), role));
     }
 
     /** Routes exact event types. */
-    static HandlerMethods ofTypes(HandlerBean bean, Map<String, HandlerMethod> handlers) {
-        return new HandlerMethods(
+    static EventRoutes ofTypes(DeclaredBean bean, Map<String, InvocableMethod> handlers) {
+        return new EventRoutes(
                 handlers.entrySet().stream()
                         .map(entry -> route(bean, entry.getKey().replace("*", "\\*"), entry.getValue()))
                         .toList(),
@@ -84,7 +84,7 @@ final class HandlerMethods {
     }
 
     /** Lists the annotated methods of any bean, including those of libraries. */
-    static List<Method> annotated(HandlerBean bean, Class<? extends Annotation> annotation) {
+    static List<Method> annotated(DeclaredBean bean, Class<? extends Annotation> annotation) {
         try {
             return bean.type().getName().startsWith("org.springframework.")
                     ? List.of()
@@ -99,21 +99,21 @@ final class HandlerMethods {
         MethodIntrospector.MetadataLookup<Annotation> lookup =
                 method -> AnnotatedElementUtils.findMergedAnnotation(method, annotation);
         return MethodIntrospector.selectMethods(type, lookup).keySet().stream()
-                .sorted(Comparator.comparing(HandlerBean::signature))
+                .sorted(Comparator.comparing(DeclaredBean::signature))
                 .toList();
     }
 
-    private static List<Route> routes(HandlerBean bean, Class<?> type, Role role, List<Method> methods) {
+    private static List<Route> routes(DeclaredBean bean, Class<?> type, Role role, List<Method> methods) {
         Map<String, Route> routes = new TreeMap<>();
         for (Method method : methods) {
-            HandlerMethod handler = HandlerMethod.onEvent(bean, type, method, role);
+            InvocableMethod handler = InvocableMethod.onEvent(bean, type, method, role);
             for (String pattern : patternsOf(bean, type, method)) {
                 Route route = route(bean, pattern, handler);
                 Route other = routes.putIfAbsent(route.pattern(), route);
                 if (other != null && !other.handler().method().equals(method)) {
                     throw bean.refused(
                             method,
-                            HandlerBean.signature(other.handler().method()) + " also handles '" + route.pattern()
+                            DeclaredBean.signature(other.handler().method()) + " also handles '" + route.pattern()
                                     + "'; merge the methods, or move one to a bean of its own");
                 }
             }
@@ -121,7 +121,7 @@ final class HandlerMethods {
         return routes.values().stream().sorted(MOST_SPECIFIC_FIRST).toList();
     }
 
-    private static List<String> patternsOf(HandlerBean bean, Class<?> type, Method method) {
+    private static List<String> patternsOf(DeclaredBean bean, Class<?> type, Method method) {
         OnEvent annotation = Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(method, OnEvent.class));
         if (annotation.value().length > 0) {
             return List.of(annotation.value());
@@ -138,7 +138,7 @@ final class HandlerMethods {
                 method, "@OnEvent names no event type; name one, or take a payload whose class has @FanoutEvent");
     }
 
-    private static Route route(HandlerBean bean, String text, HandlerMethod handler) {
+    private static Route route(DeclaredBean bean, String text, InvocableMethod handler) {
         try {
             String pattern = bean.properties().resolveRequiredPlaceholders(text);
             return new Route(pattern, pattern.equals(ANY_TYPE) ? Filter.anyType() : Filter.type(pattern), handler);
@@ -174,7 +174,7 @@ final class HandlerMethods {
      *
      * @param declared the methods that the filter was built from; a handler outside them would never receive an event
      */
-    HandlerMethods invocableOn(HandlerBean bean, Object instance, HandlerMethods declared) {
+    EventRoutes invocableOn(DeclaredBean bean, Object instance, EventRoutes declared) {
         List<Route> invocable = new ArrayList<>();
         for (Route route : routes) {
             if (!declared.patterns().contains(route.pattern())) {
@@ -186,7 +186,7 @@ final class HandlerMethods {
             invocable.add(
                     new Route(route.pattern(), route.types(), route.handler().invocableOn(bean, instance)));
         }
-        return new HandlerMethods(invocable, reset == null ? null : reset.invocableOn(bean, instance));
+        return new EventRoutes(invocable, reset == null ? null : reset.invocableOn(bean, instance));
     }
 
     /** Calls the most specific handler. A queue can hold items of other types; these are skipped. */
@@ -199,7 +199,7 @@ final class HandlerMethods {
         return Outcome.skip("no @OnEvent method handles the type " + event.type());
     }
 
-    List<HandlerMethod> handlers() {
+    List<InvocableMethod> handlers() {
         return routes.stream().map(Route::handler).distinct().toList();
     }
 
@@ -228,7 +228,7 @@ final class HandlerMethods {
         return reset != null;
     }
 
-    void reset(HandlerBean bean, Object instance, @Nullable Connection tx) throws Exception {
+    void reset(DeclaredBean bean, Object instance, @Nullable Connection tx) throws Exception {
         if (reset == null) {
             throw bean.refused("it cannot be emptied for a rebuild; add an @OnReset method");
         }

@@ -31,12 +31,12 @@ import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ReflectionUtils;
 
 /** An annotated method, or a gap method, whose signature has been checked. */
-final class HandlerMethod {
+final class InvocableMethod {
 
     /** The parameter types that are not decoded from the payload. */
     static final Set<Type> SUPPLIED = Set.of(Event.class, Payload.class, Connection.class, Queue.Item.class);
 
-    private static final Logger LOG = LoggerFactory.getLogger(HandlerMethod.class);
+    private static final Logger LOG = LoggerFactory.getLogger(InvocableMethod.class);
 
     private static final List<String> RETRY_ADVICE = List.of(
             "org.springframework.retry.annotation.Retryable",
@@ -54,12 +54,12 @@ final class HandlerMethod {
     private final Method method;
     private final List<Type> parameters;
 
-    private HandlerMethod(Method method, List<Type> parameters) {
+    private InvocableMethod(Method method, List<Type> parameters) {
         this.method = method;
         this.parameters = parameters;
     }
 
-    static HandlerMethod onEvent(HandlerBean bean, Class<?> owner, Method method, Role role) {
+    static InvocableMethod onEvent(DeclaredBean bean, Class<?> owner, Method method, Role role) {
         checkCallable(bean, owner, method);
         if (method.getReturnType() != void.class && !Outcome.class.isAssignableFrom(method.getReturnType())) {
             throw bean.refused(
@@ -85,10 +85,10 @@ final class HandlerMethod {
             }
             parameters.add(GenericTypeResolver.resolveType(method.getGenericParameterTypes()[i], owner));
         }
-        return new HandlerMethod(method, parameters);
+        return new InvocableMethod(method, parameters);
     }
 
-    static HandlerMethod onReset(HandlerBean bean, Class<?> owner, Method method, Role role) {
+    static InvocableMethod onReset(DeclaredBean bean, Class<?> owner, Method method, Role role) {
         checkCallable(bean, owner, method);
         if (role == Role.CONSUMER) {
             throw bean.refused(method, "a queue consumer cannot be rebuilt; remove @OnReset");
@@ -102,27 +102,27 @@ final class HandlerMethod {
         if (!parameters.isEmpty()) {
             checkParameter(bean, method, Connection.class, role);
         }
-        return new HandlerMethod(method, parameters);
+        return new InvocableMethod(method, parameters);
     }
 
-    static HandlerMethod subscriber(HandlerBean bean, Class<?> owner, Method method) {
+    static InvocableMethod subscriber(DeclaredBean bean, Class<?> owner, Method method) {
         if (method.getReturnType() != void.class) {
             throw bean.refused(method, "a subscriber's events are not retried or parked; return void");
         }
         return onEvent(bean, owner, method, Role.SUBSCRIBER);
     }
 
-    static HandlerMethod onGap(HandlerBean bean, Class<?> owner, Method method) {
+    static InvocableMethod onGap(DeclaredBean bean, Class<?> owner, Method method) {
         checkCallable(bean, owner, method);
         List<Type> parameters = List.of(method.getGenericParameterTypes());
         if (method.getReturnType() != void.class || !(parameters.isEmpty() || parameters.equals(List.of(Gap.class)))) {
             throw bean.refused(
                     method, "a gap method must return void and take no parameter other than a Subscriber.Gap");
         }
-        return new HandlerMethod(method, parameters);
+        return new InvocableMethod(method, parameters);
     }
 
-    private static void checkCallable(HandlerBean bean, Class<?> owner, Method method) {
+    private static void checkCallable(DeclaredBean bean, Class<?> owner, Method method) {
         if (Arrays.stream(method.getParameterTypes())
                 .anyMatch(type -> type.getName().equals("kotlin.coroutines.Continuation"))) {
             throw bean.refused(
@@ -143,7 +143,7 @@ final class HandlerMethod {
         }
     }
 
-    private static void checkParameter(HandlerBean bean, Method method, Class<?> type, Role role) {
+    private static void checkParameter(DeclaredBean bean, Method method, Class<?> type, Role role) {
         if (type == Connection.class && role != Role.TRANSACTIONAL) {
             throw bean.refused(
                     method,
@@ -165,7 +165,7 @@ final class HandlerMethod {
     }
 
     /** Warns if a method that runs in the delivery's transaction, or its class, has a retry annotation, and records the exceptions that it swallows. */
-    static void warnOfRetryAdvice(HandlerBean bean, Class<?> owner, Method declared) {
+    static void warnOfRetryAdvice(DeclaredBean bean, Class<?> owner, Method declared) {
         Method method = AopUtils.getMostSpecificMethod(declared, owner);
         Stream.of(method, owner)
                 .map(element -> MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY))
@@ -179,7 +179,7 @@ final class HandlerMethod {
                                     + " from a handler without a transaction in another bean: see \"Move a listener that"
                                     + " retries\" in docs/recipes/from-modulith.md",
                             bean,
-                            HandlerBean.signature(method),
+                            DeclaredBean.signature(method),
                             advice);
                 });
     }
@@ -207,11 +207,11 @@ final class HandlerMethod {
     }
 
     /** Returns this method with its payload decoded to a subclass of the parameter's sealed type. */
-    HandlerMethod decodingTo(Class<?> payload) {
+    InvocableMethod decodingTo(Class<?> payload) {
         Type declared = payloadType();
         return payload == payloadClass()
                 ? this
-                : new HandlerMethod(
+                : new InvocableMethod(
                         method,
                         parameters.stream()
                                 .map(type -> type.equals(declared) ? payload : type)
@@ -219,7 +219,7 @@ final class HandlerMethod {
     }
 
     /** Returns the form of this method that goes through the bean's proxy, if it has one. */
-    HandlerMethod invocableOn(HandlerBean bean, Object instance) {
+    InvocableMethod invocableOn(DeclaredBean bean, Object instance) {
         Method invocable;
         try {
             invocable = AopUtils.selectInvocableMethod(method, instance.getClass());
@@ -234,7 +234,7 @@ final class HandlerMethod {
             throw bean.refused(method, "the bean's proxy cannot override the method; make it public and not final");
         }
         ReflectionUtils.makeAccessible(invocable);
-        return new HandlerMethod(invocable, parameters);
+        return new InvocableMethod(invocable, parameters);
     }
 
     private boolean isOverriddenBy(Class<?> proxy) {
@@ -259,7 +259,7 @@ final class HandlerMethod {
         return method.getReturnType() == void.class
                 ? Outcome.applied()
                 : (Outcome) Objects.requireNonNull(
-                        result, () -> HandlerBean.signature(method) + " returned null instead of an Outcome");
+                        result, () -> DeclaredBean.signature(method) + " returned null instead of an Outcome");
     }
 
     /** Calls an {@code @OnReset} method. */

@@ -4,7 +4,7 @@ package dev.fanout.spring.boot.internal.handlers;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.internal.append.EventMapping;
-import dev.fanout.spring.boot.internal.handlers.HandlerMethod.Role;
+import dev.fanout.spring.boot.internal.handlers.InvocableMethod.Role;
 import dev.fanout.spring.boot.internal.transaction.JoiningAttributeSource;
 import dev.fanout.spring.boot.internal.transaction.TransactionManagers;
 import java.lang.reflect.Method;
@@ -30,9 +30,9 @@ import org.springframework.transaction.interceptor.TransactionAttribute;
  * @param payloads the class that each event type is decoded to
  * @param entities the entity types of the events
  */
-record NamedMethod(
-        HandlerBean bean,
-        HandlerMethod handler,
+record FanoutHandlerMethod(
+        DeclaredBean bean,
+        InvocableMethod handler,
         FanoutHandler annotation,
         boolean transactional,
         @Nullable TransactionAttribute transaction,
@@ -43,13 +43,13 @@ record NamedMethod(
             ". If you cannot change the class, take a @FanoutEvent record that an @EventListener"
                     + " returns: see \"Events that cannot be stored as they are\" in docs/reference/appending.md";
 
-    static List<NamedMethod> of(HandlerBean bean, ResourceLoader resources) {
-        return HandlerMethods.annotated(bean, FanoutHandler.class).stream()
+    static List<FanoutHandlerMethod> of(DeclaredBean bean, ResourceLoader resources) {
+        return EventRoutes.annotated(bean, FanoutHandler.class).stream()
                 .map(method -> of(bean, method, resources))
                 .toList();
     }
 
-    private static NamedMethod of(HandlerBean bean, Method method, ResourceLoader resources) {
+    private static FanoutHandlerMethod of(DeclaredBean bean, Method method, ResourceLoader resources) {
         if (AnnotatedElementUtils.hasAnnotation(method, EventListener.class)) {
             throw bean.refused(
                     method,
@@ -60,8 +60,8 @@ record NamedMethod(
         source.setEmbeddedValueResolver(new EmbeddedValueResolver(bean.factory()));
         TransactionAttribute transaction = source.getTransactionAttribute(method, bean.type());
         boolean transactional = isTransactional(bean, method, transaction);
-        HandlerMethod handler =
-                HandlerMethod.onEvent(bean, bean.type(), method, transactional ? Role.TRANSACTIONAL : Role.PROJECTION);
+        InvocableMethod handler =
+                InvocableMethod.onEvent(bean, bean.type(), method, transactional ? Role.TRANSACTIONAL : Role.PROJECTION);
         Class<?> parameter = handler.payloadClass();
         if (parameter == Object.class) {
             throw bean.refused(method, "it takes no event; add a parameter whose class has @FanoutEvent");
@@ -88,12 +88,12 @@ record NamedMethod(
         }
         FanoutHandler annotation =
                 Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(method, FanoutHandler.class));
-        return new NamedMethod(bean, handler, annotation, transactional, transaction, payloads, entities);
+        return new FanoutHandlerMethod(bean, handler, annotation, transactional, transaction, payloads, entities);
     }
 
     /** A read-only transaction has no effect to commit with the position, so the bean's proxy opens it as usual. */
     private static boolean isTransactional(
-            HandlerBean bean, Method method, @Nullable TransactionDefinition definition) {
+            DeclaredBean bean, Method method, @Nullable TransactionDefinition definition) {
         if (definition == null || definition.isReadOnly()) {
             return false;
         }
@@ -135,7 +135,7 @@ record NamedMethod(
     }
 
     /** Returns whether both stand for the same method of a bean, as seen in its declared type and in its class. */
-    boolean matches(NamedMethod other) {
+    boolean matches(FanoutHandlerMethod other) {
         return bean.name().equals(other.bean.name())
                 && annotation.equals(other.annotation)
                 && transactional == other.transactional
@@ -145,6 +145,6 @@ record NamedMethod(
 
     @Override
     public String toString() {
-        return bean + ", method " + HandlerBean.signature(handler.method());
+        return bean + ", method " + DeclaredBean.signature(handler.method());
     }
 }

@@ -27,19 +27,19 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.ResourceLoader;
 
 /** The projection of all {@link FanoutHandler} methods with one name. It obtains their beans on first use. Thread-safe. */
-final class NamedHandler
+final class HandlerDefinition
         implements Projection, TransactionalProjection<Connection>, SerialProjection, ProjectionAdapter {
 
     private static final String DEFAULT_CONCURRENCY = "8";
 
-    private final List<NamedMethod> methods;
+    private final List<FanoutHandlerMethod> methods;
     private final @Nullable NamedReset reset;
-    private final HandlerMethods routes;
+    private final EventRoutes routes;
     private final SkippedErasures erasures;
     private final boolean serial;
     private volatile @Nullable Map<String, Target> targets;
 
-    private record Target(Object instance, HandlerMethod method, NamedMethod declared) {
+    private record Target(Object instance, InvocableMethod method, FanoutHandlerMethod declared) {
 
         Outcome handle(Event event, @Nullable Connection tx) throws Exception {
             return declared.requiresNew()
@@ -48,7 +48,7 @@ final class NamedHandler
         }
     }
 
-    private NamedHandler(List<NamedMethod> methods, List<NamedReset> resets) {
+    private HandlerDefinition(List<FanoutHandlerMethod> methods, List<NamedReset> resets) {
         this.methods = methods;
         this.reset = resets.stream()
                 .filter(one -> one.name().equals(name()))
@@ -59,39 +59,39 @@ final class NamedHandler
                                     first.bean() + " already resets '" + name() + "'; keep one @OnReset method");
                 })
                 .orElse(null);
-        Map<String, NamedMethod> byType = new HashMap<>();
-        Map<String, HandlerMethod> handlers = new HashMap<>();
-        for (NamedMethod method : methods) {
+        Map<String, FanoutHandlerMethod> byType = new HashMap<>();
+        Map<String, InvocableMethod> handlers = new HashMap<>();
+        for (FanoutHandlerMethod method : methods) {
             if (method.transactional() != isTransactional()) {
                 throw conflict(
                         method, methods.get(0), "only one of them is @Transactional, which must be on both or neither");
             }
             for (String type : method.payloads().keySet()) {
-                NamedMethod other = byType.put(type, method);
+                FanoutHandlerMethod other = byType.put(type, method);
                 if (other != null) {
                     throw conflict(method, other, "both handle '" + type + "'");
                 }
                 handlers.put(type, method.handler());
             }
         }
-        this.routes = HandlerMethods.ofTypes(bean(), handlers);
+        this.routes = EventRoutes.ofTypes(bean(), handlers);
         this.erasures = new SkippedErasures(bean(), routes, name(), reset != null);
         this.serial = shared("concurrency", FanoutHandler::concurrency, "").isEmpty();
     }
 
     /** Groups the methods of all beans by name. */
-    static List<NamedHandler> all(List<HandlerBean> beans, ResourceLoader resources) {
+    static List<HandlerDefinition> all(List<DeclaredBean> beans, ResourceLoader resources) {
         List<NamedReset> resets = beans.stream().flatMap(NamedReset::of).toList();
         return beans.stream()
-                .flatMap(bean -> NamedMethod.of(bean, resources).stream())
-                .collect(Collectors.groupingBy(NamedMethod::name, TreeMap::new, Collectors.toList()))
+                .flatMap(bean -> FanoutHandlerMethod.of(bean, resources).stream())
+                .collect(Collectors.groupingBy(FanoutHandlerMethod::name, TreeMap::new, Collectors.toList()))
                 .values()
                 .stream()
-                .map(methods -> new NamedHandler(methods, resets))
+                .map(methods -> new HandlerDefinition(methods, resets))
                 .toList();
     }
 
-    private static StartRefusedException conflict(NamedMethod one, NamedMethod other, String problem) {
+    private static StartRefusedException conflict(FanoutHandlerMethod one, FanoutHandlerMethod other, String problem) {
         return new StartRefusedException(one + ": it shares the name '" + one.name() + "' with " + other + ", but "
                 + problem + "; correct that, or give each method its own name");
     }
@@ -113,7 +113,7 @@ final class NamedHandler
                 .delay(shared("delay", FanoutHandler::delay, "0s"))
                 .timeout(shared("timeout", FanoutHandler::timeout, ""))
                 .fromBeginning(methods.stream().anyMatch(method -> method.annotation().fromBeginning()))
-                .transactionPerEvent(methods.stream().anyMatch(NamedMethod::requiresNew))
+                .transactionPerEvent(methods.stream().anyMatch(FanoutHandlerMethod::requiresNew))
                 .child()
                 .filter(routes.filter(""));
         return isTransactional() ? child.transactional(this) : child.projection(this);
@@ -126,9 +126,9 @@ final class NamedHandler
 
     /** Returns the value of an attribute that any of the methods may set. */
     private String shared(String attribute, Function<FanoutHandler, String> read, String fallback) {
-        NamedMethod source = null;
+        FanoutHandlerMethod source = null;
         String value = fallback;
-        for (NamedMethod method : methods) {
+        for (FanoutHandlerMethod method : methods) {
             String text = method.bean().text(attribute, read.apply(method.annotation()));
             if (!text.isEmpty()) {
                 if (source != null && !text.equals(value)) {
@@ -145,7 +145,7 @@ final class NamedHandler
         return methods.get(0).name();
     }
 
-    HandlerBean bean() {
+    DeclaredBean bean() {
         return methods.get(0).bean();
     }
 
@@ -158,7 +158,7 @@ final class NamedHandler
         return serial;
     }
 
-    List<NamedMethod> methods() {
+    List<FanoutHandlerMethod> methods() {
         return methods;
     }
 
@@ -215,18 +215,18 @@ final class NamedHandler
         Map<String, Target> known = targets;
         if (known == null) {
             known = new HashMap<>();
-            for (NamedMethod method : methods) {
+            for (FanoutHandlerMethod method : methods) {
                 Object instance = method.bean().instance();
                 if (method.transactional()) {
-                    HandlerMethod.warnOfRetryAdvice(
+                    InvocableMethod.warnOfRetryAdvice(
                             method.bean(),
-                            HandlerBean.targetClass(instance),
+                            DeclaredBean.targetClass(instance),
                             method.handler().method());
                 }
                 if (method.requiresNew()) {
                     method.prepareToJoin();
                 }
-                HandlerMethod invocable = method.handler().invocableOn(method.bean(), instance);
+                InvocableMethod invocable = method.handler().invocableOn(method.bean(), instance);
                 for (var payload : method.payloads().entrySet()) {
                     known.put(payload.getKey(), new Target(instance, invocable.decodingTo(payload.getValue()), method));
                 }
