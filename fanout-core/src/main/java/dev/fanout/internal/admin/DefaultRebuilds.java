@@ -56,8 +56,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
      *
      * @param append appends a batch by the same path as the application
      */
-    public DefaultRebuilds(
-            Engine<T> engine, BiConsumer<T, List<Append>> append) {
+    public DefaultRebuilds(Engine<T> engine, BiConsumer<T, List<Append>> append) {
         this.engine = engine;
         this.append = append;
     }

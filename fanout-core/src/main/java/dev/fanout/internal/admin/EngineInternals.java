@@ -138,12 +138,10 @@ public final class EngineInternals<T> implements EngineAccess.Internals<T> {
     @Override
     public Prepared prepare(T tx, Append event) {
         List<Prepared> prepared = new ArrayList<>(1);
-        engine.engineConfig()
-                .fanoutInterceptorChain()
-                .append(List.of(event), batch -> plan(tx, batch), plan -> {
-                    prepared.add(plan.prepared());
-                    return plan.appended(List.of(new Appends.Result.Written(0)));
-                });
+        engine.engineConfig().fanoutInterceptorChain().append(List.of(event), batch -> plan(tx, batch), plan -> {
+            prepared.add(plan.prepared());
+            return plan.appended(List.of(new Appends.Result.Written(0)));
+        });
         return prepared.get(0);
     }
 

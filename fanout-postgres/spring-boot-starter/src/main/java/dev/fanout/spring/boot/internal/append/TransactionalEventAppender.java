@@ -158,11 +158,12 @@ public final class TransactionalEventAppender implements EventAppender {
     private void refuseSelfDeadlock(LiveTransaction transaction, List<Append> batch) {
         if (ThreadTransaction.open().size() > 1) {
             List<EntityRef> entities = batch.stream().map(Append::entity).toList();
-            EngineAccess.find(fanout.get()).ifPresent(engine -> onConnection(transaction, connection -> {
-                engine.extension(ThreadTransaction.LockCheck.class)
-                        .ifPresent(guard -> guard.check(connection, entities));
-                return entities;
-            }));
+            EngineAccess.find(fanout.get())
+                    .ifPresent(engine -> onConnection(transaction, connection -> {
+                        engine.extension(ThreadTransaction.LockCheck.class)
+                                .ifPresent(guard -> guard.check(connection, entities));
+                        return entities;
+                    }));
         }
     }
 

@@ -33,13 +33,17 @@ record ChildAttributes(DeclaredBean bean, String subject, ChildSpec<Connection> 
     }
 
     ChildAttributes timeout(String value) {
-        return optional("timeout", value, (spec, text) -> spec.timeout(DeclaredBean.duration(subject, "timeout", text)));
+        return optional(
+                "timeout", value, (spec, text) -> spec.timeout(DeclaredBean.duration(subject, "timeout", text)));
     }
 
     ChildAttributes retrySchedule(String value) {
-        return required("retrySchedule", value, (spec, text) -> text.strip().equals("none")
-                ? spec.inheritRetrySchedule(false)
-                : spec.retrySchedule(intervals(text)));
+        return required(
+                "retrySchedule",
+                value,
+                (spec, text) -> text.strip().equals("none")
+                        ? spec.inheritRetrySchedule(false)
+                        : spec.retrySchedule(intervals(text)));
     }
 
     private Duration[] intervals(String text) {

@@ -49,7 +49,9 @@ record ConsumerDefinition(
                         .concurrency(DeclaredBean.number(text))
                         .concurrency());
         Duration lease = bean.attribute(
-                "lease", annotation.lease(), text -> ConsumerSpec.checkLease(DeclaredBean.duration(bean.toString(), "lease", text)));
+                "lease",
+                annotation.lease(),
+                text -> ConsumerSpec.checkLease(DeclaredBean.duration(bean.toString(), "lease", text)));
         Tenants tenants = switch (bean.text("tenant", annotation.tenant())) {
             case "" -> Tenants.UNSPECIFIED;
             case FanoutConsumer.ALL_TENANTS -> Tenants.ALL;
@@ -186,8 +188,7 @@ record ConsumerDefinition(
     /** Obtains and checks the bean. */
     ConsumerSpec consumer(Fanout<?> fanout, SkippedErasures erasures) {
         Object target = bean.instance();
-        EventRoutes invocable =
-                methods(bean, DeclaredBean.targetClass(target)).invocableOn(bean, target, methods);
+        EventRoutes invocable = methods(bean, DeclaredBean.targetClass(target)).invocableOn(bean, target, methods);
         SkippedItems skipped = new SkippedItems(fanout, bean, queue.name());
         ConsumerSpec.Handler handler = target instanceof ConsumerSpec.Handler own
                 ? own

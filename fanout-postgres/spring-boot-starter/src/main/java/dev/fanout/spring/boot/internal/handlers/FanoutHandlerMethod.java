@@ -60,8 +60,8 @@ record FanoutHandlerMethod(
         source.setEmbeddedValueResolver(new EmbeddedValueResolver(bean.factory()));
         TransactionAttribute transaction = source.getTransactionAttribute(method, bean.type());
         boolean transactional = isTransactional(bean, method, transaction);
-        InvocableMethod handler =
-                InvocableMethod.onEvent(bean, bean.type(), method, transactional ? Role.TRANSACTIONAL : Role.PROJECTION);
+        InvocableMethod handler = InvocableMethod.onEvent(
+                bean, bean.type(), method, transactional ? Role.TRANSACTIONAL : Role.PROJECTION);
         Class<?> parameter = handler.payloadClass();
         if (parameter == Object.class) {
             throw bean.refused(method, "it takes no event; add a parameter whose class has @FanoutEvent");

@@ -104,7 +104,8 @@ final class HandlerDefinition
                 .distinct()
                 .toArray(Class<?>[]::new);
         String defaultConcurrency = isTransactional() ? "1" : DEFAULT_CONCURRENCY;
-        ChildSpec<Connection> child = ChildAttributes.named(bean(), bean() + ", handler '" + name() + "'", "value", name())
+        ChildSpec<Connection> child = ChildAttributes.named(
+                        bean(), bean() + ", handler '" + name() + "'", "value", name())
                 .concurrency(shared("concurrency", FanoutHandler::concurrency, defaultConcurrency))
                 .retrySchedule(shared("retrySchedule", FanoutHandler::retrySchedule, ""))
                 .retryOn(Throwable.class)
@@ -112,7 +113,8 @@ final class HandlerDefinition
                 .renamedFrom(shared("renamedFrom", FanoutHandler::renamedFrom, ""))
                 .delay(shared("delay", FanoutHandler::delay, "0s"))
                 .timeout(shared("timeout", FanoutHandler::timeout, ""))
-                .fromBeginning(methods.stream().anyMatch(method -> method.annotation().fromBeginning()))
+                .fromBeginning(
+                        methods.stream().anyMatch(method -> method.annotation().fromBeginning()))
                 .transactionPerEvent(methods.stream().anyMatch(FanoutHandlerMethod::requiresNew))
                 .child()
                 .filter(routes.filter(""));

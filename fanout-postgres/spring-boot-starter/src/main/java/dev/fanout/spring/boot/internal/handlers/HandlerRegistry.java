@@ -202,7 +202,8 @@ public final class HandlerRegistry
                     handler.bean().attribute("stream", defaults.streamOf(handler, child.renamedFrom()), child::of),
                     owners));
             entities.forEach(entity -> defaults.carry(entity, useDefaults));
-            EngineAccess.of(builder).handlers(defaults.declarations(
+            EngineAccess.of(builder)
+                    .handlers(defaults.declarations(
                             properties.getProperty("spring.application.name", ""),
                             handlers.stream().map(HandlerRegistry::describe).toList()));
         });

@@ -16,8 +16,7 @@ record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, Bean
 
     static ProjectionDefinition of(DeclaredBean bean, FanoutProjection annotation) {
         Role role = role(bean, annotation);
-        EventRoutes methods =
-                EventRoutes.of(bean, bean.type(), role, ProjectionTarget.interfaceOf(bean.type(), role));
+        EventRoutes methods = EventRoutes.of(bean, bean.type(), role, ProjectionTarget.interfaceOf(bean.type(), role));
         ChildSpec<Connection> child = options(bean, annotation, methods);
         boolean rebuildsInPlace = methods.canReset() && !Generations.class.isAssignableFrom(bean.type());
         SkippedErasures erasures = new SkippedErasures(bean, methods, child.name(), rebuildsInPlace);
@@ -52,8 +51,7 @@ record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, Bean
                 : Role.PROJECTION;
     }
 
-    private static ChildSpec<Connection> options(
-            DeclaredBean bean, FanoutProjection annotation, EventRoutes methods) {
+    private static ChildSpec<Connection> options(DeclaredBean bean, FanoutProjection annotation, EventRoutes methods) {
         ChildSpec<Connection> child = ChildAttributes.named(bean, bean.toString(), "name", annotation.name())
                 .renamedFrom(annotation.renamedFrom())
                 .required("stream", annotation.stream(), ChildSpec::of)

@@ -68,17 +68,21 @@ class ProjectionAttributesTest {
                     for (int i = 0; i < 20; i++) {
                         events = events.event("order.placed", i);
                     }
-                    assertThat(engine(context).awaitApplied("separate", append(context, events), TIMEOUT)).isEqualTo(Applied.APPLIED);
+                    assertThat(engine(context).awaitApplied("separate", append(context, events), TIMEOUT))
+                            .isEqualTo(Applied.APPLIED);
 
                     assertThat(context.getBean(Separate.class).transactions).hasSize(20);
                     CountDownLatch interrupted = context.getBean(Hanging.class).interrupted;
-                    assertThat(interrupted.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+                    assertThat(interrupted.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+                            .isTrue();
                 });
     }
 
     @Test
     void a_transaction_per_event_needs_a_transactional_projection(TestDatabase database) {
         runner(database.pool(6), External.class)
-                .run(context -> assertThat(context).getFailure().hasStackTraceContaining("set transactional = true, or remove transactionPerEvent"));
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasStackTraceContaining("set transactional = true, or remove transactionPerEvent"));
     }
 }
