@@ -20,6 +20,7 @@ import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.lag.HandlerOutageStatusStore;
 import dev.fanout.internal.ratelimit.ThrottledChildren;
 import dev.fanout.internal.rebuild.RebuildCoordinator;
+import dev.fanout.internal.topology.Announcements;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases.Node;
@@ -212,7 +213,7 @@ final class ChildProblemFinder {
                     "Run `fanout resume " + name + "` before retention removes events that it has not read."));
         }
         if (live.stream()
-                .noneMatch(node -> node.children().contains(child.attachment().declared()))) {
+                .noneMatch(node -> Announcements.canRun(node, child.attachment().declared()))) {
             return Optional.of(child.delayed(
                     ProblemKind.UNOWNED,
                     "has no node",
@@ -222,7 +223,7 @@ final class ChildProblemFinder {
                             : "Start a node that declares it. If it is obsolete, run `fanout detach " + name + "`."));
         }
         Set<String> required = NodeCapabilities.requiredToRun(child.attachment(), survey.layout());
-        if (live.stream().noneMatch(node -> node.children().containsAll(required))) {
+        if (live.stream().noneMatch(node -> Announcements.hasAll(node, required))) {
             return Optional.of(child.delayed(
                     ProblemKind.UNOWNED,
                     "has no node",
@@ -447,7 +448,7 @@ final class ChildProblemFinder {
                                         + "its store was emptied, the database was restored, or a rebuild was cancelled or forced");
         ProblemKind kind = lost > 0 ? ProblemKind.LOST_RECORDS : ProblemKind.NEEDS_REBUILD;
         if (Set.of("STREAM", "QUEUE").contains(child.attachment().kind())
-                || live.stream().anyMatch(node -> node.children().contains(NodeCapabilities.withoutReset(name)))) {
+                || live.stream().anyMatch(node -> Announcements.lacksReset(node, name))) {
             String resolve = "`fanout resolve " + kind.id();
             String remedy = "Check its effects, because it has no reset() for a rebuild. Then accept the loss with "
                     + resolve + " " + name + "`, or for every child with " + resolve

@@ -9,6 +9,7 @@ import dev.fanout.Queue;
 import dev.fanout.Status;
 import dev.fanout.internal.cluster.Resource.PartitionResource;
 import dev.fanout.internal.engine.Engine;
+import dev.fanout.internal.topology.Announcements;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
@@ -171,13 +172,8 @@ public final class DefaultInspector implements Inspector, DeliveryTrace.Source {
                 stored.name(), stored.entityTypes(), stored.currentSet().size(), stored.lane(), stored.retention());
     }
 
-    /** Leaves out the capabilities that are not child names: {@code child@} and {@code queue(function)}. */
     private static Node node(Leases.Node stored) {
-        return new Node(
-                stored.name(),
-                stored.children().stream()
-                        .filter(name -> !name.endsWith("@") && !name.endsWith(")"))
-                        .collect(Collectors.toSet()));
+        return new Node(stored.name(), Announcements.children(stored));
     }
 
     private static Kind kind(Attachment attachment) {

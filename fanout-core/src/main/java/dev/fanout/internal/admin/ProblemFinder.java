@@ -11,6 +11,7 @@ import dev.fanout.Status.Problem;
 import dev.fanout.Status.State;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.lag.SlowHandlerReporter;
+import dev.fanout.internal.topology.Announcements;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.Leases.Survey;
@@ -138,8 +139,7 @@ final class ProblemFinder {
         }
         for (Node node : silent) {
             boolean stuck = status.allChildren().stream()
-                    .anyMatch(child -> child.lag().state() == State.STUCK
-                            && node.children().contains(child.child()));
+                    .anyMatch(child -> child.lag().state() == State.STUCK && Announcements.canRun(node, child.child()));
             problems.add(
                     ProblemKind.DEAD_NODE.problem(
                             stuck,

@@ -7,6 +7,7 @@ import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.topology.Announcements;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Leases.Node;
@@ -21,7 +22,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -144,15 +144,13 @@ public final class DelayRollout {
             }
             compared.put(name, new Compared(declared, current));
         }
-        capabilities.proposedDelays(proposed.entrySet().stream()
-                .map(entry -> prefix(entry.getKey()) + entry.getValue() + ")")
-                .collect(Collectors.toSet()));
+        capabilities.proposedDelays(proposed);
     }
 
     private void shorten(DeclaredDelays source, String child, Duration stored, List<Node> alive) {
         List<Optional<Duration>> proposals = alive.stream()
-                .filter(node -> node.children().contains(child))
-                .map(node -> proposal(node, child))
+                .filter(node -> Announcements.canRun(node, child))
+                .map(node -> Announcements.proposedDelay(node, child))
                 .toList();
         long now = store.platform().nanoTime();
         Long needed = neededAt.get(child);
@@ -179,18 +177,6 @@ public final class DelayRollout {
             LOG.info("child={} has the declared delay={} previous={}", child, declared, stored);
         }
         return adopted;
-    }
-
-    private static Optional<Duration> proposal(Node node, String child) {
-        String prefix = prefix(child);
-        return node.children().stream()
-                .filter(capability -> capability.startsWith(prefix))
-                .map(capability -> Duration.parse(capability.substring(prefix.length(), capability.length() - 1)))
-                .findAny();
-    }
-
-    private static String prefix(String child) {
-        return "~" + child + "(";
     }
 
     /** Rounds up to microseconds, as the PostgreSQL store does. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cluster;
 
+import dev.fanout.internal.topology.Announcements;
 import dev.fanout.spi.Leases.Node;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -40,8 +41,7 @@ final class FailureDetector {
         seen = current;
         reportedDead = new HashSet<>();
         for (Node node : nodes) {
-            String verdict = verdict(node.no(), node.heartbeat());
-            if (nodes.stream().anyMatch(other -> other.children().contains(verdict))) {
+            if (Announcements.isReportedDead(nodes, node)) {
                 reportedDead.add(node.no());
             }
         }
@@ -51,13 +51,8 @@ final class FailureDetector {
     Set<String> verdicts(long self, long now) {
         return seen.entrySet().stream()
                 .filter(entry -> entry.getKey() != self && now - entry.getValue().at >= entry.getValue().leaseNanos)
-                .map(entry -> verdict(entry.getKey(), entry.getValue().heartbeat))
+                .map(entry -> Announcements.dead(entry.getKey(), entry.getValue().heartbeat))
                 .collect(Collectors.toSet());
-    }
-
-    /** Ends with a parenthesis, so that no release shows it as a child. */
-    private static String verdict(long node, long heartbeat) {
-        return "#dead(" + node + ":" + heartbeat + ")";
     }
 
     boolean isAlive(long node, long now) {

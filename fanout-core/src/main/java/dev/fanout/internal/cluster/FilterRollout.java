@@ -5,6 +5,7 @@ import dev.fanout.ChildSpec;
 import dev.fanout.Event;
 import dev.fanout.Settings;
 import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.topology.Announcements;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.DeclaredFilter;
 import dev.fanout.internal.topology.RejectionGuard;
@@ -192,7 +193,7 @@ public final class FilterRollout {
                 .map(attachment -> NodeCapabilities.requiredToRun(attachment, now))
                 .anyMatch(needs -> alive.stream()
                         .anyMatch(node ->
-                                node.children().containsAll(needs) && NodeCapabilities.declares(node, child, filter)));
+                                Announcements.hasAll(node, needs) && Announcements.declares(node, child, filter)));
     }
 
     /** One reading of a child's history. Not thread-safe. */
@@ -395,7 +396,7 @@ public final class FilterRollout {
         }
 
         private String repair() {
-            return capabilities.names().contains(NodeCapabilities.withoutReset(child))
+            return capabilities.names().contains(Announcements.withoutReset(child))
                     ? "check the handler's effects"
                     : "rebuild the child";
         }

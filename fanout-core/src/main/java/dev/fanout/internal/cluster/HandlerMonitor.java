@@ -3,9 +3,11 @@ package dev.fanout.internal.cluster;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.Status.Problem;
+import dev.fanout.internal.topology.Announcements;
 import dev.fanout.internal.topology.DeclaredFilter;
 import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.internal.topology.Filters;
+import dev.fanout.internal.topology.HandlerOrigin;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.Leases.Survey;
@@ -15,7 +17,6 @@ import dev.fanout.spi.internal.engine.HandlerDeclarations.Handler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,9 +28,6 @@ import java.util.stream.Collectors;
 /**
  * Reports why a handler of this process does not receive its events. Each survey renews the reports, so they end with their cause
  * or with this node. Not thread-safe.
- *
- * <p>A node advertises each handler as {@code #handler(name classes filter application)}, with fingerprints in the middle. It
- * also advertises the fingerprint of each class as {@code #handler-class(name class)}, which nodes before 0.8 do not.
  */
 public final class HandlerMonitor {
 
@@ -38,25 +36,9 @@ public final class HandlerMonitor {
     private final Duration leaseLength;
     private final Duration validity;
     private final UnroutedEventMonitor unrouted;
-    private final Map<String, Origin> origins = new TreeMap<>();
+    private final Map<String, HandlerOrigin> origins = new TreeMap<>();
     private final Map<String, Long> unattachedSince = new HashMap<>();
     private List<Problem> reported = List.of();
-
-    private record Origin(String code, String filter, String application, Set<String> classes) {
-
-        /** Applications with different names may share a handler's code, and two releases of one application may differ in it. */
-        boolean isOtherService(Origin other) {
-            if ((application.isEmpty() || other.application.isEmpty()) && !code.equals(other.code)) {
-                return !includes(other) && !other.includes(this);
-            }
-            return !application.equals(other.application) && (!code.equals(other.code) || !filter.equals(other.filter));
-        }
-
-        /** A process that has all of another's classes can handle that one's events too. */
-        private boolean includes(Origin other) {
-            return !other.classes.isEmpty() && classes.containsAll(other.classes);
-        }
-    }
 
     public HandlerMonitor(Store<?> store, EngineConfig<?> config, FilterRollout filters) {
         this.store = store;
@@ -72,7 +54,7 @@ public final class HandlerMonitor {
             DeclaredFilter filter = DeclaredFilter.of(child);
             origins.put(
                     handler.name(),
-                    new Origin(
+                    new HandlerOrigin(
                             Filters.fingerprint(handler.code()),
                             filter.fingerprint(),
                             config.handlers().application(),
@@ -87,21 +69,9 @@ public final class HandlerMonitor {
         }
     }
 
-    /** Returns the capabilities to advertise. */
-    public Set<String> capabilities() {
-        Set<String> all = new HashSet<>();
-        origins.forEach(
-                (name, own) -> all.add(prefix(name) + own.code() + " " + own.filter() + " " + own.application() + ")"));
-        origins.forEach((name, own) -> own.classes().forEach(one -> all.add(classPrefix(name) + one + ")")));
-        return all;
-    }
-
-    private static String prefix(String handler) {
-        return "#handler(" + handler + " ";
-    }
-
-    private static String classPrefix(String handler) {
-        return "#handler-class(" + handler + " ";
+    /** Returns the origins to advertise, by handler. */
+    public Map<String, HandlerOrigin> origins() {
+        return Map.copyOf(origins);
     }
 
     /** Notes that the handlers expect every event from now on. */
@@ -121,7 +91,7 @@ public final class HandlerMonitor {
             if (advertised(name, alive).stream().anyMatch(own::isOtherService)) {
                 shared.add(name);
             }
-            Optional<List<Origin>> successors =
+            Optional<List<HandlerOrigin>> successors =
                     survey.layout().renamedFrom(name).map(renamed -> advertised(renamed.child(), alive));
             boolean runsRenamed = successors.orElse(List.of()).stream().anyMatch(one -> !own.isOtherService(one));
             if (runsRenamed || (survey.layout().attachment(name).isPresent() && !replaced.contains(name))) {
@@ -147,24 +117,15 @@ public final class HandlerMonitor {
         unrouted.onSurvey(survey);
     }
 
-    private static List<Origin> advertised(String handler, List<Node> alive) {
+    private static List<HandlerOrigin> advertised(String handler, List<Node> alive) {
         return alive.stream()
-                .flatMap(node -> values(node, prefix(handler)).stream()
-                        .map(text -> text.split(" ", 3))
-                        .map(parts -> new Origin(parts[0], parts[1], parts[2], values(node, classPrefix(handler)))))
+                .flatMap(node -> Announcements.origins(node, handler))
                 .toList();
-    }
-
-    private static Set<String> values(Node node, String prefix) {
-        return node.children().stream()
-                .filter(text -> text.startsWith(prefix))
-                .map(text -> text.substring(prefix.length(), text.length() - 1))
-                .collect(Collectors.toSet());
     }
 
     private static Problem conflict(String name, List<Node> alive) {
         Set<String> applications = advertised(name, alive).stream()
-                .map(Origin::application)
+                .map(HandlerOrigin::application)
                 .filter(application -> !application.isEmpty())
                 .collect(Collectors.toCollection(TreeSet::new));
         return ProblemKind.NAME_CONFLICT.problem(

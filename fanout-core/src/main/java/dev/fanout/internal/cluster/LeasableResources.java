@@ -3,6 +3,7 @@ package dev.fanout.internal.cluster;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.internal.cluster.Reconciler.Job;
+import dev.fanout.internal.topology.Announcements;
 import dev.fanout.internal.topology.DeclarationMapper;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
@@ -64,7 +65,7 @@ public final class LeasableResources<T> {
     }
 
     private void addAudit(Resource.AuditResource<T> resource) {
-        add(resource, Set.of(NodeCapabilities.auditCapability(resource.audit())), Set.of());
+        add(resource, Set.of(Announcements.audit(resource.audit())), Set.of());
     }
 
     private Resource<T> lane(int lane) {

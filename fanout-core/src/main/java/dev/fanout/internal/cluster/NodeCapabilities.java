@@ -5,10 +5,11 @@ import dev.fanout.ChildSpec;
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Rebuild;
-import dev.fanout.internal.ratelimit.DeclaredRates;
 import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.topology.Announcements;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.DeclaredFilter;
+import dev.fanout.internal.topology.HandlerOrigin;
 import dev.fanout.internal.topology.ProjectionCapabilities;
 import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.spi.Layout;
@@ -16,6 +17,7 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Leases;
 import dev.fanout.spi.Queues;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -30,9 +32,7 @@ import java.util.stream.Collectors;
  * Tracks which declared children this process can currently run. It leaves three kinds to other processes: queues with
  * an instance whose filter function is not registered here, children whose projection has met an unknown event, and
  * children that were reattached with a different definition. Thread-safe.
- * <p>Each node advertises its capabilities as strings: a child's name, {@code child@} if it can write generations other
- * than the first, and {@code queue(function)} for each filter function that a queue's instances may use. Those that
- * start with {@code ?} name the filter that it declares for a child or an instance.
+ * <p>{@link Announcements} defines the form in which a node advertises its capabilities.
  */
 public final class NodeCapabilities {
 
@@ -45,8 +45,8 @@ public final class NodeCapabilities {
     private final Set<String> withUnknownEvents = ConcurrentHashMap.newKeySet();
     private volatile Set<String> withUnknownFilters = Set.of();
     private volatile Set<String> replaced = Set.of();
-    private volatile Set<String> proposedDelays = Set.of();
-    private volatile Set<String> handlers = Set.of();
+    private volatile Map<String, Duration> proposedDelays = Map.of();
+    private volatile Map<String, HandlerOrigin> handlers = Map.of();
     private volatile Set<String> superseded = Set.of();
     private volatile Set<String> declaredInstances = Set.of();
 
@@ -73,58 +73,37 @@ public final class NodeCapabilities {
         childRegistry.all().stream()
                 .filter(child ->
                         names.contains(child.name()) && (child.filter() != null || child.filterFunction() != null))
-                .forEach(child -> names.add(childFilterPrefix(child.name())
-                        + DeclaredFilter.of(child).fingerprint() + ")"));
+                .forEach(child -> names.add(Announcements.filter(child.name(), DeclaredFilter.of(child))));
         childRegistry.all().stream()
                 .filter(child -> child.auditSettings() != null && names.contains(child.name()))
-                .forEach(child -> names.add(auditCapability(child.name())));
+                .forEach(child -> names.add(Announcements.audit(child.name())));
         childRegistry.all().stream()
                 .filter(child -> names.contains(child.name()) && ProjectionCapabilities.lacksReset(child))
-                .forEach(child -> names.add(withoutReset(child.name())));
-        shadowAudits.forEach(audit -> names.add(auditCapability(audit)));
+                .forEach(child -> names.add(Announcements.withoutReset(child.name())));
+        shadowAudits.forEach(audit -> names.add(Announcements.audit(audit)));
         names.addAll(declaredInstances);
-        names.addAll(proposedDelays);
-        names.addAll(handlers);
-        childRegistry.all().forEach(child -> names.addAll(DeclaredRates.capabilities(child)));
+        proposedDelays.forEach((child, delay) -> names.add(Announcements.delay(child, delay)));
+        handlers.forEach((handler, origin) -> names.addAll(Announcements.handler(handler, origin)));
+        for (ChildSpec<?> child : childRegistry.all()) {
+            child.rates().forEach((target, rate) -> names.add(Announcements.rate(target, rate)));
+        }
         childRegistry.all().stream()
                 .filter(child -> ProjectionCapabilities.generations(child) != null && names.contains(child.name()))
-                .forEach(child -> names.add(generationCapability(child.name(), 1)));
+                .forEach(child -> names.add(Announcements.generation(child.name(), 1)));
         queues().stream()
                 .filter(queue -> !replaced.contains(queue))
-                .forEach(queue -> functions.forEach(function -> names.add(filterCapability(queue, function))));
+                .forEach(queue -> functions.forEach(function -> names.add(Announcements.function(queue, function))));
         return Set.copyOf(names);
     }
 
-    /** Ends with a parenthesis, so that earlier releases do not show it as a child. */
-    static String auditCapability(String audit) {
-        return "#audit(" + audit + ")";
+    /** Sets the declared delays that wait to be stored, by child. */
+    void proposedDelays(Map<String, Duration> delays) {
+        proposedDelays = Map.copyOf(delays);
     }
 
-    /** Returns the entry by which a node says that it would refuse to rebuild a child. */
-    public static String withoutReset(String child) {
-        return "#no-reset(" + child + ")";
-    }
-
-    private static String childFilterPrefix(String child) {
-        return "?" + child + "(";
-    }
-
-    /** Returns whether a node declares a child with a filter. A child without a filter is advertised by its name alone. */
-    static boolean declares(Leases.Node node, String child, DeclaredFilter filter) {
-        String prefix = childFilterPrefix(child);
-        return filter.text().isEmpty()
-                ? node.children().stream().noneMatch(capability -> capability.startsWith(prefix))
-                : node.children().contains(prefix + filter.fingerprint() + ")");
-    }
-
-    /** Sets the capabilities, starting with {@code ~}, that name declared delays which wait to be stored. */
-    void proposedDelays(Set<String> capabilities) {
-        proposedDelays = Set.copyOf(capabilities);
-    }
-
-    /** Sets the capabilities that identify this process's handlers, including those that it leaves to other nodes. */
-    public void handlers(Set<String> capabilities) {
-        handlers = capabilities;
+    /** Sets the origins of this process's handlers, including those that it leaves to other nodes. */
+    public void handlers(Map<String, HandlerOrigin> origins) {
+        handlers = origins;
     }
 
     /** Sets the children that this node leaves to nodes with another filter. */
@@ -137,18 +116,10 @@ public final class NodeCapabilities {
         declaredInstances = Set.copyOf(capabilities);
     }
 
-    /**
-     * Returns the capability needed to write a generation. MUST NOT be the bare name for a later generation: a process
-     * whose projection has no generations would silently write to the first.
-     */
-    private static String generationCapability(String child, int generation) {
-        return generation == 0 ? child : child + "@";
-    }
-
     /** A queue or stream has no generations, even if an earlier child of the same name had some. */
     private static String generationCapability(Attachment child) {
         Kind kind = Kind.valueOf(child.kind());
-        return generationCapability(
+        return Announcements.generation(
                 child.declared(), kind == Kind.QUEUE || kind == Kind.STREAM ? 0 : child.generation());
     }
 
@@ -169,7 +140,7 @@ public final class NodeCapabilities {
      */
     static Set<String> requiredToCoordinate(Rebuilding rebuild, Layout layout) {
         if (rebuild.state() != Rebuild.State.DROPPING) {
-            return Set.of(generationCapability(rebuild.child(), rebuild.generation()));
+            return Set.of(Announcements.generation(rebuild.child(), rebuild.generation()));
         }
         return Set.of(layout.attachment(rebuild.child())
                 .map(NodeCapabilities::generationCapability)
@@ -181,7 +152,9 @@ public final class NodeCapabilities {
      * one.
      */
     static Set<String> preferredToCoordinate(Rebuilding rebuild) {
-        return rebuild.state() == Rebuild.State.DROPPING ? Set.of(generationCapability(rebuild.child(), 1)) : Set.of();
+        return rebuild.state() == Rebuild.State.DROPPING
+                ? Set.of(Announcements.generation(rebuild.child(), 1))
+                : Set.of();
     }
 
     private Set<String> queues() {
@@ -189,11 +162,6 @@ public final class NodeCapabilities {
                 .filter(child -> child.kind() == Kind.QUEUE)
                 .map(ChildSpec::name)
                 .collect(Collectors.toSet());
-    }
-
-    /** Cannot collide with a child's name, which contains no parenthesis. */
-    private static String filterCapability(String queue, String function) {
-        return queue + "(" + function + ")";
     }
 
     /**
@@ -207,7 +175,7 @@ public final class NodeCapabilities {
         Set<String> used = instances.stream()
                 .map(InstanceSpec::function)
                 .filter(Objects::nonNull)
-                .map(function -> filterCapability(queue, function))
+                .map(function -> Announcements.function(queue, function))
                 .collect(Collectors.toCollection(TreeSet::new));
         if (used.isEmpty()) {
             return;
@@ -220,7 +188,7 @@ public final class NodeCapabilities {
         if (nodeCapabilities.stream().noneMatch(one -> one.containsAll(used))) {
             Set<String> known = nodeCapabilities.stream()
                     .flatMap(Set::stream)
-                    .filter(one -> one.startsWith(queue + "("))
+                    .filter(one -> Announcements.isFunctionOf(queue, one))
                     .collect(Collectors.toCollection(TreeSet::new));
             throw new IllegalArgumentException("instances filter by " + used
                     + ", which no live process has registered: queue '" + queue

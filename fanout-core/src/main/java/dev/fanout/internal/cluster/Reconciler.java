@@ -10,6 +10,7 @@ import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerRunner;
+import dev.fanout.internal.topology.Announcements;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases;
 import dev.fanout.spi.Leases.Held;
@@ -101,7 +102,7 @@ public final class Reconciler implements Worker, LeaseGuard {
             return to.isEmpty()
                     ? nodes
                     : nodes.stream()
-                            .filter(one -> one.children().containsAll(to))
+                            .filter(one -> Announcements.hasAll(one, to))
                             .toList();
         }
     }

@@ -2,6 +2,7 @@
 package dev.fanout.internal.cluster;
 
 import dev.fanout.FanoutListener;
+import dev.fanout.internal.topology.Announcements;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Leases.Node;
 import java.time.Duration;
@@ -44,6 +45,6 @@ public final class UnownedChildMonitor {
     }
 
     private static boolean isUnowned(Set<String> needs, List<Node> alive) {
-        return alive.stream().noneMatch(node -> node.children().containsAll(needs));
+        return alive.stream().noneMatch(node -> Announcements.hasAll(node, needs));
     }
 }

@@ -10,6 +10,7 @@ import dev.fanout.Queue;
 import dev.fanout.Settings;
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.topology.Announcements;
 import dev.fanout.internal.topology.Filters;
 import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.Queues.Registration;
@@ -48,7 +49,6 @@ final class DeclaredInstance {
     private final Store<?> store;
     private final Settings settings;
     private final Supplier<List<Node>> nodes;
-    private final String capabilityPrefix;
 
     /** The stored instances by tenant, as of {@link #knownChange}. */
     private final Map<String, Stored> stored = new HashMap<>();
@@ -85,12 +85,11 @@ final class DeclaredInstance {
         this.store = store;
         this.settings = settings;
         this.nodes = nodes;
-        this.capabilityPrefix = "?" + queue + "/" + Filters.fingerprint(spec.tenant() + "\n" + spec.id()) + "(";
         this.found = spec.filter();
     }
 
     String capability() {
-        return capabilityPrefix + spec.filter().json() + ")";
+        return Announcements.instanceFilter(queue, spec);
     }
 
     boolean serves(Queue.Item item) {
@@ -157,14 +156,7 @@ final class DeclaredInstance {
     }
 
     private List<Filter> advertised() {
-        return nodes.get().stream()
-                .flatMap(node -> node.children().stream())
-                .filter(capability -> capability.startsWith(capabilityPrefix))
-                .distinct()
-                .sorted()
-                .map(capability ->
-                        Filter.parse(capability.substring(capabilityPrefix.length(), capability.length() - 1)))
-                .toList();
+        return Announcements.instanceFilters(nodes.get(), queue, spec);
     }
 
     /** Copies the template for the tenants whose instance is missing or outdated. MUST follow reading their events. */

@@ -139,7 +139,7 @@ public final class Engine<T> {
         this.recovery = new EmptiedSchemaRecovery(store, engineConfig.settings().reconcileInterval(), this::reopen);
         this.filterRollout = new FilterRollout(store, childRegistry, nodeCapabilities, engineConfig.settings());
         this.handlerMonitor = new HandlerMonitor(store, engineConfig, filterRollout);
-        nodeCapabilities.handlers(handlerMonitor.capabilities());
+        nodeCapabilities.handlers(handlerMonitor.origins());
         this.delayRollout = new DelayRollout(store, childRegistry, nodeCapabilities, engineConfig.settings());
         this.declaredInstances = new DeclaredInstances(
                 store,
