@@ -248,21 +248,23 @@ public final class ConsumerManager {
             SelectiveClaims selective = store.extension(SelectiveClaims.class).orElse(null);
             RetryClaimer retries = new RetryClaimer(itemClaimer, selective, spec, settings, platform, suspectOwner);
             ItemFailures failures = new ItemFailures(() -> retryPolicies.apply(queue), settings, platform.nanoTime());
+            ItemDispatcher dispatcher = new ItemDispatcher(
+                    platform,
+                    spec,
+                    settings,
+                    failures,
+                    itemLeases::isOwn,
+                    meter::add,
+                    handlerTimes.poolLimiter().caller(queue, signal),
+                    signal);
             this.consumerWorker = new ConsumerWorker(
                     name,
-                    itemClaimer,
-                    retries,
-                    failures,
                     spec,
                     settings,
                     platform,
-                    reporter,
-                    itemLeases,
-                    meter::add,
-                    handlerTimes.poolLimiter(),
-                    queue,
-                    ConsumerManager.this::died,
-                    signal);
+                    new ConsumerWorker.ItemSource(itemClaimer, retries, itemLeases),
+                    dispatcher,
+                    new ConsumerWorker.FailureHandling(failures, reporter, ConsumerManager.this::died));
             this.workerRunner = new WorkerRunner(platform, consumerWorker, databaseOutageTracker);
             Duration limit = spec.lease().compareTo(HANGING_AFTER) > 0 ? spec.lease() : HANGING_AFTER;
             this.hangs = new StallReporter(

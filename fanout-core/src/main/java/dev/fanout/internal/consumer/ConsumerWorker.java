@@ -13,7 +13,6 @@ import dev.fanout.internal.failure.FailureVerdict;
 import dev.fanout.internal.failure.ItemFailures;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.internal.runtime.PoolLimiter;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.Claims.Claim;
 import dev.fanout.spi.Claims.Line;
@@ -33,7 +32,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -97,40 +95,32 @@ final class ConsumerWorker implements Worker {
     /** What the probe before the last claim found; null if there was no probe. */
     private @Nullable Contents lastContents;
 
+    /** Claims first attempts and retries, and keeps the claimed items leased. */
+    record ItemSource(ItemClaimer claimer, RetryClaimer retries, ItemLeases leases) {}
+
+    /** Judges failed calls, and reports outages and dead items. */
+    record FailureHandling(
+            ItemFailures failures, HandlerOutageReporter starvation, BiConsumer<ClaimedItem, Outcome> died) {}
+
     ConsumerWorker(
             String name,
-            ItemClaimer itemClaimer,
-            RetryClaimer retries,
-            ItemFailures failures,
             ConsumerSpec spec,
             Settings settings,
             Platform platform,
-            HandlerOutageReporter starvation,
-            ItemLeases itemLeases,
-            LongConsumer callTimes,
-            PoolLimiter poolLimiter,
-            String queue,
-            BiConsumer<ClaimedItem, Outcome> died,
-            Runnable signal) {
+            ItemSource source,
+            ItemDispatcher itemDispatcher,
+            FailureHandling handling) {
         this.name = name;
-        this.itemClaimer = itemClaimer;
         this.spec = spec;
         this.platform = platform;
-        this.itemLeases = itemLeases;
-        this.retries = retries;
-        this.failures = failures;
-        this.died = died;
+        this.itemClaimer = source.claimer();
+        this.retries = source.retries();
+        this.itemLeases = source.leases();
+        this.itemDispatcher = itemDispatcher;
+        this.failures = handling.failures();
+        this.starvation = handling.starvation();
+        this.died = handling.died();
         this.attempts = settings.attempts();
-        this.itemDispatcher = new ItemDispatcher(
-                platform,
-                spec,
-                settings,
-                failures,
-                itemLeases::isOwn,
-                callTimes,
-                poolLimiter.caller(queue, signal),
-                signal);
-        this.starvation = starvation;
         this.poll = settings.pollInterval();
         this.idleBackoff = new Backoff(platform, Duration.ofMillis(10), poll);
         this.failureBackoff = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
