@@ -56,7 +56,7 @@ public final class AppliedAwaiter<T> {
 
     public AppliedAwaiter(Engine<T> engine) {
         this.engine = engine;
-        this.notificationRouter = engine.notificationRouter();
+        this.notificationRouter = engine.services().notificationRouter();
         this.platform = engine.store().platform();
     }
 
@@ -74,7 +74,8 @@ public final class AppliedAwaiter<T> {
         engine.checkNotClosed();
         long end = end(timeout);
         Map<String, Applied> applied = new LinkedHashMap<>();
-        engine.childRegistry()
+        engine.services()
+                .childRegistry()
                 .all()
                 .forEach(child -> applied.put(child.name(), new PendingWait(child, appended).until(end)));
         return Collections.unmodifiableMap(applied);
@@ -86,11 +87,12 @@ public final class AppliedAwaiter<T> {
      * @throws IllegalArgumentException if the child is not declared
      */
     public ChildSpec<T> declared(String child) {
-        return engine.childRegistry()
+        return engine.services()
+                .childRegistry()
                 .find(child)
                 .orElseThrow(() -> new IllegalArgumentException("child '" + FanoutException.oneLine(child)
                         + "' is not declared; declared children: "
-                        + engine.childRegistry().all().stream()
+                        + engine.services().childRegistry().all().stream()
                                 .map(ChildSpec::name)
                                 .toList()));
     }
@@ -193,8 +195,8 @@ public final class AppliedAwaiter<T> {
         private Optional<Applied> ask(Layout layout) {
             AppliedProbe known = appliedProbe;
             if (known == null) {
-                UpstreamChain upstreamChain =
-                        UpstreamChain.to(child, engine.engineConfig(), engine.childRegistry(), layout);
+                UpstreamChain upstreamChain = UpstreamChain.to(
+                        child, engine.engineConfig(), engine.services().childRegistry(), layout);
                 if (!mayReachChild(upstreamChain, layout)) {
                     return Optional.of(Applied.FILTERED);
                 }

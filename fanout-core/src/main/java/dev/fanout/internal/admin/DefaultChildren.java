@@ -54,11 +54,12 @@ public final class DefaultChildren<T> implements Children<T> {
 
     @Override
     public boolean attach(String child) {
-        return attach(engine.childRegistry()
+        return attach(engine.services()
+                .childRegistry()
                 .find(Objects.requireNonNull(child, "child"))
                 .orElseThrow(() -> new UnknownChildException(
                         child,
-                        engine.childRegistry().all().stream()
+                        engine.services().childRegistry().all().stream()
                                 .map(ChildSpec::name)
                                 .toList(),
                         "in this process, whose code it needs: declare it, or attach a ChildSpec")));
@@ -69,22 +70,23 @@ public final class DefaultChildren<T> implements Children<T> {
         EngineBuilder.checkComplete(Objects.requireNonNull(child, "child"));
         ChildValidator.check(child, engine.engineConfig().streams());
         StreamTreeValidator.check(Stream.concat(
-                        engine.childRegistry().all().stream()
+                        engine.services().childRegistry().all().stream()
                                 .filter(known -> !known.name().equals(child.name())
                                         && !known.name().equals(child.renamedFrom())),
                         Stream.of(child))
                 .toList());
         engine.engineConfig().childFilter(child);
-        engine.rateLimiter().checkSupported(child);
+        engine.services().rateLimiter().checkSupported(child);
         AuditDefinition.check(
-                child, engine.engineConfig(), engine.childRegistry().all(), engine.store());
+                child, engine.engineConfig(), engine.services().childRegistry().all(), engine.store());
         boolean attached = attachments()
                 .attach(DeclarationMapper.declared(child, engine.store().platform()));
         if (!attached) {
-            engine.delayRollout()
+            engine.services()
+                    .delayRollout()
                     .declare(child, engine.store().leases().survey().layout());
         }
-        engine.childRegistry().put(child);
+        engine.services().childRegistry().put(child);
         engine.changed();
         return attached;
     }
@@ -321,7 +323,8 @@ public final class DefaultChildren<T> implements Children<T> {
                 attachment.epoch(),
                 State.valueOf(stored.state().name()),
                 attachment.delay(),
-                engine.childRegistry()
+                engine.services()
+                        .childRegistry()
                         .find(attachment.declared())
                         .filter(spec -> DeclarationMapper.matches(spec, attachment, layout))
                         .isPresent(),

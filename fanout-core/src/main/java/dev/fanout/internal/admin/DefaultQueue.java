@@ -70,7 +70,9 @@ public final class DefaultQueue implements Queue {
         for (InstanceSpec spec : ArgumentChecks.requireNonNullElements("instances", instances)) {
             last.put(List.of(spec.tenant(), spec.id()), registration(spec));
         }
-        engine.nodeCapabilities().check(name, instances, engine.requireOpen().leases(), engine.isRunning());
+        engine.services()
+                .nodeCapabilities()
+                .check(name, instances, engine.requireOpen().leases(), engine.isRunning());
         List<Registration> registrations = List.copyOf(last.values());
         OptionalInt added = queues().register(name, registrations);
         return (added.isPresent() ? added : queues().register(currentName(), registrations)).orElseThrow(this::unknown);
@@ -84,7 +86,7 @@ public final class DefaultQueue implements Queue {
     @Override
     public void declareForAllTenants(InstanceSpec instance) {
         Objects.requireNonNull(instance, "instance");
-        if (!engine.childRegistry().declaresQueue(name)) {
+        if (!engine.services().childRegistry().declaresQueue(name)) {
             throw new IllegalStateException(
                     "queue '" + name + "' is not declared in this process, so it would not see new"
                             + " tenants; declare the child with queue()");
@@ -95,11 +97,12 @@ public final class DefaultQueue implements Queue {
     private void declare(InstanceSpec instance, boolean allTenants) {
         engine.checkNotClosed();
         Supplier<String> checkedName = () -> {
-            engine.nodeCapabilities()
+            engine.services()
+                    .nodeCapabilities()
                     .check(name, List.of(instance), engine.requireOpen().leases(), engine.isRunning());
             return currentName();
         };
-        if (!engine.declaredInstances().declare(name, checkedName, registration(instance), allTenants)) {
+        if (!engine.services().declaredInstances().declare(name, checkedName, registration(instance), allTenants)) {
             throw unknown();
         }
     }
@@ -272,8 +275,8 @@ public final class DefaultQueue implements Queue {
         ConsumerSpec intercepted = DeliveryInterceptorDecorator.inContext(
                 engine.engineConfig().deliveryContext(current),
                 DeliveryInterceptorDecorator.consumer(engine.engineConfig().fanoutInterceptorChain(), current, spec));
-        ConsumerSpec routed = engine.declaredInstances().consumer(name, this::currentName, intercepted);
-        return engine.consumerManager().consume(current, itemUpcaster.consumer(routed));
+        ConsumerSpec routed = engine.services().declaredInstances().consumer(name, this::currentName, intercepted);
+        return engine.services().consumerManager().consume(current, itemUpcaster.consumer(routed));
     }
 
     @Override
@@ -336,7 +339,7 @@ public final class DefaultQueue implements Queue {
 
     private ItemClaimer itemClaimer() {
         engine.requireOpen();
-        return engine.consumerManager().itemClaimer(name);
+        return engine.services().consumerManager().itemClaimer(name);
     }
 
     private Queues queues() {

@@ -54,14 +54,14 @@ public final class DefaultRateLimits implements RateLimits {
             throw new IllegalArgumentException(target + " is not registered; check the tenant and the id");
         }
         records().put(target, Source.OPERATOR, rate);
-        engine.rateLimiter().refresh();
+        engine.services().rateLimiter().refresh();
     }
 
     @Override
     public boolean reset(Target target) {
         find(target, true);
         boolean removed = records().remove(target, Source.OPERATOR);
-        engine.rateLimiter().refresh();
+        engine.services().rateLimiter().refresh();
         return removed;
     }
 

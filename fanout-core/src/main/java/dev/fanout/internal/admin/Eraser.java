@@ -82,7 +82,7 @@ public final class Eraser {
     private Erasures.Batch eraseBatch(List<EntityRef> entities) {
         Erasures.Batch batch = erasures().erase(entities);
         if (batch.existing() > 0) {
-            engine.erased();
+            engine.recovery().erased();
         }
         return batch;
     }
@@ -90,7 +90,8 @@ public final class Eraser {
     private void cleanUp(String tenant) {
         boolean more;
         do {
-            more = ErasureMonitor.clearCauses(erasures(), engine.engineConfig(), engine.childRegistry());
+            more = ErasureMonitor.clearCauses(
+                    erasures(), engine.engineConfig(), engine.services().childRegistry());
         } while (more);
         erasures().removeEmptyGroups(tenant);
         engine.changed(); // the node's next survey shows the erasure and the requeue requests

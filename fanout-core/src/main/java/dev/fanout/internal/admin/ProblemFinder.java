@@ -82,13 +82,15 @@ final class ProblemFinder {
         this.late = engine.engineConfig().lagLimits().late();
         long start = store.platform().nanoTime();
         this.survey = store.leases().survey();
-        this.silent = engine
-                .nodeLiveness()
-                .observe(survey.nodes(), start, store.platform().nanoTime())
-                .stream()
-                .filter(observed -> observed.state() == NodeLiveness.State.DEAD)
-                .map(NodeLiveness.Observed::node)
-                .toList();
+        this.silent =
+                engine
+                        .services()
+                        .nodeLiveness()
+                        .observe(survey.nodes(), start, store.platform().nanoTime())
+                        .stream()
+                        .filter(observed -> observed.state() == NodeLiveness.State.DEAD)
+                        .map(NodeLiveness.Observed::node)
+                        .toList();
         this.live = new ArrayList<>(survey.nodes());
         live.removeAll(silent);
         this.retentionUsed = engine.engineConfig().lagLimits().retentionUsed();

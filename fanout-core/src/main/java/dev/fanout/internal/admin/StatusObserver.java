@@ -46,7 +46,9 @@ final class StatusObserver {
         EngineConfig<?> config = engine.engineConfig();
         long start = store.platform().nanoTime();
         Survey survey = store.leases().survey();
-        engine.nodeLiveness().observe(survey.nodes(), start, store.platform().nanoTime());
+        engine.services()
+                .nodeLiveness()
+                .observe(survey.nodes(), start, store.platform().nanoTime());
         this.layout = survey.layout();
         this.hasNodes = !survey.nodes().isEmpty();
         this.window = survey.nodes().stream()
@@ -56,7 +58,7 @@ final class StatusObserver {
         this.monitor = new LagMonitor(
                 store,
                 engine::layout,
-                engine.childRegistry()::declares,
+                engine.services().childRegistry()::declares,
                 () -> false,
                 config.lagLimits().stuck(window),
                 config.settings(),

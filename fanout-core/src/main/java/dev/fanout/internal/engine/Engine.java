@@ -3,39 +3,23 @@ package dev.fanout.internal.engine;
 
 import dev.fanout.Append;
 import dev.fanout.ClosedException;
-import dev.fanout.FanoutListener;
 import dev.fanout.FanoutListener.WakeSource;
 import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.append.AppendRoutingTable;
-import dev.fanout.internal.cluster.DelayRollout;
-import dev.fanout.internal.cluster.FilterRollout;
-import dev.fanout.internal.cluster.HandlerMonitor;
-import dev.fanout.internal.cluster.NodeCapabilities;
 import dev.fanout.internal.consumer.ConsumerManager;
-import dev.fanout.internal.consumer.DeclaredInstances;
-import dev.fanout.internal.failure.FailurePolicy;
-import dev.fanout.internal.lag.HandlerOutageStatusStore;
-import dev.fanout.internal.lag.LagMonitor;
-import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.internal.runtime.AsyncCalls;
-import dev.fanout.internal.runtime.Backoff;
-import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerRunner;
 import dev.fanout.internal.subscription.Subscriptions;
 import dev.fanout.internal.topology.ChildRegistry;
-import dev.fanout.internal.topology.DeclarationMapper;
 import dev.fanout.internal.topology.EngineConfig;
-import dev.fanout.spi.Declaration;
 import dev.fanout.spi.Layout;
-import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.NodeLiveness;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -47,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Controls the lifecycle of one engine: opens the store as soon as the database is reachable, and runs a node on
- * request.
+ * request. {@link EngineServices} holds its services.
  * <p>States: built (appends only) → started (appends and delivers) → built again, or closed. While the database is
  * unreachable, the engine retries in the background and does not block the application.
  *
@@ -68,24 +52,10 @@ public final class Engine<T> {
 
     private final Store<T> store;
     private final EngineConfig<T> engineConfig;
-    private final ChildRegistry<T> childRegistry;
-    private final NodeCapabilities nodeCapabilities;
-    private final FilterRollout filterRollout;
-    private final HandlerMonitor handlerMonitor;
-    private final DelayRollout delayRollout;
-    private final RateLimiter rateLimiter;
-    private final DeclaredInstances declaredInstances;
-    private final Declaration declaration;
     private final Platform platform;
-    private final DatabaseOutageTracker databaseOutageTracker;
-    private final NotificationRouter notificationRouter;
-    private final LayoutCache<T> layoutCache;
-    private final LagMonitor lagMonitor;
-    private final NodeLiveness<Node> nodeLiveness = new NodeLiveness<>(Node::no, Node::heartbeat, Node::leaseLength);
-    private final ConsumerManager consumerManager;
-    private final Subscriptions subscriptions;
+    private final EngineServices<T> services;
     private final WorkerRunner opening;
-    private final EmptiedSchemaRecovery recovery;
+    private final StoreRecovery<T> recovery;
 
     /** Completes when the store is open, has refused to open, or the engine closes. */
     private final CompletableFuture<Boolean> openingEnded = new CompletableFuture<>();
@@ -109,61 +79,11 @@ public final class Engine<T> {
         store.take();
         this.store = store;
         this.engineConfig = engineConfig;
-        this.childRegistry = new ChildRegistry<>(engineConfig.children());
-        this.rateLimiter = new RateLimiter(store, childRegistry, engineConfig.settings());
-        this.nodeCapabilities = new NodeCapabilities(
-                childRegistry,
-                engineConfig.instanceFilters().keySet(),
-                engineConfig.shadowAudits().keySet(),
-                store.queues());
-        this.layoutCache = new LayoutCache<>(store, engineConfig);
         this.platform = store.platform();
-        this.notificationRouter = new NotificationRouter(store);
-        this.declaration = DeclarationMapper.declaration(engineConfig, platform);
-        FanoutListener listener = engineConfig.listener();
-        HandlerOutageStatusStore handlerOutageStatusStore = new HandlerOutageStatusStore(store);
-        this.lagMonitor = new LagMonitor(
-                store,
-                this::layout,
-                childRegistry::declares,
-                notificationRouter::isLost,
-                engineConfig.lagLimits(),
-                engineConfig.settings(),
-                platform,
-                listener,
-                engineConfig.warnings(),
-                handlerOutageStatusStore);
-        Backoff backoff = new Backoff(platform, Duration.ofMillis(200), Duration.ofSeconds(5));
-        this.databaseOutageTracker = new DatabaseOutageTracker(platform, backoff, listener);
-        this.opening = new WorkerRunner(platform, new OpenWorker(), databaseOutageTracker);
-        this.recovery = new EmptiedSchemaRecovery(store, engineConfig.settings().reconcileInterval(), this::reopen);
-        this.filterRollout = new FilterRollout(store, childRegistry, nodeCapabilities, engineConfig.settings());
-        this.handlerMonitor = new HandlerMonitor(store, engineConfig, filterRollout);
-        nodeCapabilities.handlers(handlerMonitor.origins());
-        this.delayRollout = new DelayRollout(store, childRegistry, nodeCapabilities, engineConfig.settings());
-        this.declaredInstances = new DeclaredInstances(
-                store,
-                engineConfig.settings(),
-                nodeCapabilities,
-                this::isRunning,
-                filterRollout::alive,
-                databaseOutageTracker);
-        this.consumerManager = new ConsumerManager(
-                store,
-                engineConfig.settings(),
-                rateLimiter,
-                listener,
-                engineConfig.lagLimits().late(),
-                engineConfig.warnings(),
-                childRegistry::declaresQueue,
-                queue -> FailurePolicy.of(childRegistry.find(queue).orElse(null), engineConfig.settings()),
-                handlerOutageStatusStore,
-                lagMonitor.handlerTimes(),
-                databaseOutageTracker);
-        this.subscriptions = new Subscriptions(
-                store, engineConfig, databaseOutageTracker, this::requireOpen, notificationRouter::listen);
-        notificationRouter.onPublished(subscriptions::wake);
-        notificationRouter.waiterRegistry().onApplied(consumerManager::enqueued);
+        this.services = new EngineServices<>(store, engineConfig, this::layout, this::isRunning, this::requireOpen);
+        this.opening = new WorkerRunner(platform, new OpenWorker(), services.databaseOutageTracker());
+        this.recovery =
+                new StoreRecovery<>(store, engineConfig.settings(), services, () -> Optional.ofNullable(running));
         openOrKeepTrying(Duration.ofNanos(Math.max(0, OPEN_TIMEOUT.minus(waited).toNanos())));
         if (engineConfig.handlers().addsRoute()) {
             // Processes that only append are not registered, so none can confirm that it has read the route.
@@ -192,7 +112,7 @@ public final class Engine<T> {
             return true;
         });
         if (!platform.await(attempt, maxWait.toNanos())) {
-            databaseOutageTracker.warnSlowStore();
+            services.databaseOutageTracker().warnSlowStore();
             CompletableFuture<Boolean> unused = attempt.whenComplete((done, failure) -> opening.signal());
             return;
         }
@@ -205,7 +125,8 @@ public final class Engine<T> {
 
     private void handleFailure(CompletionException failed) {
         if (failed.getCause() instanceof StoreUnavailableException down) {
-            opening.signalAfter(databaseOutageTracker.failed("open", databaseOutageTracker.endedOutages(), down));
+            opening.signalAfter(services.databaseOutageTracker()
+                    .failed("open", services.databaseOutageTracker().endedOutages(), down));
         } else {
             throw failed.getCause() instanceof RuntimeException failure ? failure : failed;
         }
@@ -214,14 +135,14 @@ public final class Engine<T> {
     private void open() {
         Layout layout;
         try {
-            layout = store.open(declaration);
+            layout = store.open(services.declaration());
         } catch (RuntimeException e) {
             openFailure = e;
             throw e;
         }
-        engineConfig.children().forEach(child -> delayRollout.declare(child, layout));
-        layoutCache.opened(layout);
-        consumerManager.opened();
+        engineConfig.children().forEach(child -> services.delayRollout().declare(child, layout));
+        services.layoutCache().opened(layout);
+        services.consumerManager().opened();
         openingEnded.complete(true);
     }
 
@@ -231,7 +152,7 @@ public final class Engine<T> {
         @Override
         public NextStep step() {
             try {
-                if (!layoutCache.isOpen() && refusal == null) {
+                if (!services.layoutCache().isOpen() && refusal == null) {
                     open();
                 }
                 runIfDue();
@@ -275,7 +196,7 @@ public final class Engine<T> {
         }
         boolean begins = !started;
         started = true;
-        return begins && layoutCache.isOpen();
+        return begins && services.layoutCache().isOpen();
     }
 
     private synchronized void cancelStart() {
@@ -289,16 +210,14 @@ public final class Engine<T> {
     private void runIfDue() {
         if (isDue()) {
             store.checkMayRun();
-            recovery.run(true);
-            nodeCapabilities.refresh();
-            filterRollout.starting();
-            handlerMonitor.starting();
-            layoutCache.current(null).ifPresent(this::run);
+            recovery.recoverIfEmptied(true);
+            services.rollouts().starting();
+            services.layoutCache().current(null).ifPresent(this::run);
         }
     }
 
     private synchronized boolean isDue() {
-        return layoutCache.isOpen() && started && closing == null && running == null;
+        return services.layoutCache().isOpen() && started && closing == null && running == null;
     }
 
     private synchronized void run(Layout layout) {
@@ -306,29 +225,21 @@ public final class Engine<T> {
             LocalNode<T> node = new LocalNode<>(
                     store,
                     engineConfig,
-                    childRegistry,
-                    nodeCapabilities,
-                    filterRollout,
-                    handlerMonitor,
-                    delayRollout,
-                    rateLimiter,
-                    declaredInstances,
+                    services.rollouts(),
                     layout,
-                    databaseOutageTracker,
-                    notificationRouter.waiterRegistry(),
-                    lagMonitor,
-                    recovery,
-                    this::afterRestore,
-                    this::erased);
-            node.onPublished(subscriptions::wake);
+                    services.databaseOutageTracker(),
+                    services.notificationRouter().waiterRegistry(),
+                    services.lagMonitor(),
+                    recovery);
+            node.onPublished(services.subscriptions()::wake);
             running = node;
             if (restarting) {
-                lagMonitor.reset();
+                services.lagMonitor().reset();
                 restarts++;
             }
             node.start();
-            declaredInstances.setPaused(false);
-            notificationRouter.attach(node);
+            services.declaredInstances().setPaused(false);
+            services.notificationRouter().attach(node);
             LOG.info(
                     "fanout started node={} streams={} children={} version={}",
                     engineConfig.nodeName(),
@@ -352,7 +263,7 @@ public final class Engine<T> {
         LocalNode<T> node = withdrawStart();
         try {
             if (node != null) {
-                deliverDuring(consumerManager.lastCalls(), deadline);
+                deliverDuring(services.consumerManager().lastCalls(), deadline);
             }
             return node == null || node.stop(deadline, () -> {});
         } finally {
@@ -367,7 +278,7 @@ public final class Engine<T> {
     private void deliverDuring(CompletableFuture<?> calls, long deadline) {
         if (!calls.isDone()) {
             long left = Math.max(0, deadline - platform.nanoTime());
-            long call = lagMonitor.handlerTimes().slowestProjection();
+            long call = services.lagMonitor().handlerTimes().slowestProjection();
             long reserved = Math.max(call + call / 4, Math.min(2 * call + SHUTDOWN_GRACE.toNanos(), left / 2));
             boolean unused = platform.await(calls, Math.max(0, left - reserved));
         }
@@ -375,7 +286,7 @@ public final class Engine<T> {
 
     private synchronized @Nullable LocalNode<T> withdrawStart() {
         started = false;
-        declaredInstances.setPaused(true);
+        services.declaredInstances().setPaused(true);
         return running;
     }
 
@@ -383,8 +294,8 @@ public final class Engine<T> {
         if (node != null && running == node && node.isStopped() && closing == null) {
             running = null;
             restarting = true;
-            notificationRouter.detach();
-            layoutCache.expire();
+            services.notificationRouter().detach();
+            services.layoutCache().expire();
             if (started) {
                 opening.signal();
             }
@@ -436,15 +347,19 @@ public final class Engine<T> {
         LocalNode<T> node = running;
         Future<Void> opener = opening.stop();
         openingEnded.complete(false);
-        consumerManager.end();
+        services.consumerManager().end();
         try {
-            deliverDuring(CompletableFuture.allOf(subscriptions.close(), consumerManager.lastCalls()), deadline);
+            deliverDuring(
+                    CompletableFuture.allOf(
+                            services.subscriptions().close(),
+                            services.consumerManager().lastCalls()),
+                    deadline);
         } finally {
             closed = true;
         }
-        declaredInstances.close();
+        services.declaredInstances().close();
         boolean inTime = node == null || node.stop(deadline, store.wakes()::stop);
-        inTime &= consumerManager.stop(deadline);
+        inTime &= services.consumerManager().stop(deadline);
         long left = Math.max(deadline - platform.nanoTime(), SHUTDOWN_GRACE.toNanos());
         inTime &= platform.shutdown(inTime ? Duration.ofNanos(left) : Duration.ZERO);
         inTime &= opener.isDone();
@@ -463,93 +378,40 @@ public final class Engine<T> {
      */
     public AppendRoutingTable routingTable(T tx, List<Append> batch) {
         StartRefusedException refused = refusal;
-        if (refused != null && !layoutCache.isOpen()) {
+        if (refused != null && !services.layoutCache().isOpen()) {
             throw refused;
         }
-        return layoutCache.routingTable(tx, running, batch);
+        return services.layoutCache().routingTable(tx, running, batch);
     }
 
     /** Returns the layout, or empty before the store is open. */
     public Optional<Layout> layout() {
-        return layoutCache.current(running);
+        return services.layoutCache().current(running);
     }
 
     public ChildRegistry<T> childRegistry() {
-        return childRegistry;
-    }
-
-    /**
-     * Drops everything that this process has cached of stored data: the layout and routes, claimed events, instance
-     * queues, and the node's workers with their log batches, gates and queue subscriptions. Does not wait for running
-     * deliveries.
-     * <p>Other processes learn of a restore from the database: a node from its survey, a consumer from its next claim
-     * ({@link dev.fanout.spi.Claims#generation()}), and a process that only appends from its periodic read of the
-     * layout.
-     */
-    public void invalidateCaches() {
-        layoutCache.invalidate();
-        consumerManager.invalidateCaches();
-        LocalNode<T> node = running;
-        if (node != null) {
-            node.invalidateCaches();
-        }
-    }
-
-    /** Drops the cached events after an erasure. The node's workers drop their own copies once its survey shows the erasure. */
-    public void erased() {
-        subscriptions.wake();
-        consumerManager.invalidateCaches();
-        LocalNode<T> node = running;
-        if (node != null) {
-            node.dropCachedEvents();
-        }
+        return services.childRegistry();
     }
 
     /** Begins a new incarnation at an operator's request. A running node follows up when its survey shows the incarnation. */
     public void restored() {
         requireOpen().attachments().restored("told by an operator", true);
         if (running == null) {
-            afterRestore();
+            recovery.afterRestore();
         } else {
-            invalidateCaches();
-        }
-    }
-
-    /** Registers the declarations again, as a restart would: the backup may be older than a stream or a child. */
-    private void afterRestore() {
-        declaredInstances.invalidate();
-        invalidateCaches();
-        try {
-            layoutCache.opened(store.open(declaration));
-        } catch (StartRefusedException refused) {
-            LOG.error("the restored database does not fit this process's declarations: {}", refused.getMessage());
+            recovery.invalidateCaches();
         }
     }
 
     /** Recovers now if the schema was emptied, and returns whether it was. A running node does so at its next survey. */
     public boolean recoverIfEmptied() {
         requireOpen();
-        return recovery.run(true);
-    }
-
-    /** Registers everything that this process declares in an emptied schema. */
-    private void reopen() {
-        Layout layout = store.open(DeclarationMapper.afterEmptying(declaration, childRegistry.all(), platform));
-        childRegistry.all().forEach(child -> delayRollout.declare(child, layout));
-        layoutCache.opened(layout);
-        declaredInstances.declareAgain();
-        // A cleaner may have restarted the nodes' numbers.
-        nodeLiveness.reset();
-        invalidateCaches();
-        LocalNode<T> node = running;
-        if (node != null) {
-            node.recovered();
-        }
+        return recovery.recoverIfEmptied(true);
     }
 
     /** Notifies the local node that children have changed. */
     public void changed() {
-        layoutCache.expire();
+        services.layoutCache().expire();
         LocalNode<T> node = running;
         if (node != null) {
             node.changed();
@@ -568,7 +430,7 @@ public final class Engine<T> {
         if (refused != null) {
             throw refused;
         }
-        if (!layoutCache.isOpen()) {
+        if (!services.layoutCache().isOpen()) {
             RuntimeException failure = openFailure;
             throw new StoreUnavailableException(
                     "the store has not been opened yet, and fanout keeps trying in the background: "
@@ -582,7 +444,7 @@ public final class Engine<T> {
 
     /** Returns whether the store has been opened, so that its schema and the declared streams exist. */
     public boolean isOpen() {
-        return layoutCache.isOpen();
+        return services.layoutCache().isOpen();
     }
 
     /** Waits a limited time for the store to open in the background, and then acts like {@link #requireOpen}. */
@@ -625,7 +487,7 @@ public final class Engine<T> {
 
     /** Sets the receiver of each status that the node polls. It receives none while the node stops. */
     public void onStatus(Consumer<Status> receiver) {
-        lagMonitor.onPoll(status -> {
+        services.lagMonitor().onPoll(status -> {
             if (isStarted()) {
                 receiver.accept(status);
             }
@@ -644,27 +506,7 @@ public final class Engine<T> {
     /** Reads the current lag of all lanes and children. */
     public Status status() {
         requireOpen();
-        return lagMonitor.read();
-    }
-
-    public NodeLiveness<Node> nodeLiveness() {
-        return nodeLiveness;
-    }
-
-    public DeclaredInstances declaredInstances() {
-        return declaredInstances;
-    }
-
-    public RateLimiter rateLimiter() {
-        return rateLimiter;
-    }
-
-    public DelayRollout delayRollout() {
-        return delayRollout;
-    }
-
-    public NodeCapabilities nodeCapabilities() {
-        return nodeCapabilities;
+        return services.lagMonitor().read();
     }
 
     /** Returns whether this process runs a node, and so publishes and delivers events. */
@@ -673,15 +515,23 @@ public final class Engine<T> {
     }
 
     public ConsumerManager consumerManager() {
-        return consumerManager;
+        return services.consumerManager();
     }
 
     public Subscriptions subscriptions() {
-        return subscriptions;
+        return services.subscriptions();
     }
 
     public NotificationRouter notificationRouter() {
-        return notificationRouter;
+        return services.notificationRouter();
+    }
+
+    public EngineServices<T> services() {
+        return services;
+    }
+
+    public StoreRecovery<T> recovery() {
+        return recovery;
     }
 
     public Store<T> store() {

@@ -8,21 +8,15 @@ import dev.fanout.Settings;
 import dev.fanout.internal.audit.AuditDefinition;
 import dev.fanout.internal.audit.AuditWorker;
 import dev.fanout.internal.await.WaiterRegistry;
-import dev.fanout.internal.cluster.DelayRollout;
-import dev.fanout.internal.cluster.FilterRollout;
-import dev.fanout.internal.cluster.HandlerMonitor;
 import dev.fanout.internal.cluster.LeasableResources;
 import dev.fanout.internal.cluster.Membership;
-import dev.fanout.internal.cluster.NodeCapabilities;
 import dev.fanout.internal.cluster.Reconciler;
 import dev.fanout.internal.cluster.Reconciler.Job;
 import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.cluster.RevokedLeaseTracker;
-import dev.fanout.internal.consumer.DeclaredInstances;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.lag.LagMonitor;
 import dev.fanout.internal.log.LogCache;
-import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.internal.rebuild.RebuildWorkerFactory;
 import dev.fanout.internal.relay.RelaySignals;
 import dev.fanout.internal.runtime.AsyncCalls;
@@ -62,11 +56,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
 
     private final NodeContext<T> context;
     private final ChildRegistry<T> childRegistry;
-    private final NodeCapabilities nodeCapabilities;
-    private final FilterRollout filterRollout;
-    private final HandlerMonitor handlerMonitor;
-    private final DelayRollout delayRollout;
-    private final RateLimiter rateLimiter;
+    private final Rollouts<T> rollouts;
     private final Membership membership;
     private final Reconciler reconciler;
     private final WorkerRunner heartbeat;
@@ -77,7 +67,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     private final LocalCursors<T> cursors;
     private final RebuildWorkerFactory<T> rebuilds;
     private final Housekeeping<T> housekeeping;
-    private final EmptiedSchemaRecovery recovery;
+    private final StoreRecovery<T> recovery;
     private final ErasureMonitor erasureMonitor;
     private final TimerWorker<T> timerWorker;
     private final WorkerRunner timers;
@@ -92,36 +82,24 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     LocalNode(
             Store<T> store,
             EngineConfig<T> engineConfig,
-            ChildRegistry<T> childRegistry,
-            NodeCapabilities nodeCapabilities,
-            FilterRollout filterRollout,
-            HandlerMonitor handlerMonitor,
-            DelayRollout delayRollout,
-            RateLimiter rateLimiter,
-            DeclaredInstances declaredInstances,
+            Rollouts<T> rollouts,
             Layout layout,
             DatabaseOutageTracker databaseOutageTracker,
             WaiterRegistry waiterRegistry,
             LagMonitor lagMonitor,
-            EmptiedSchemaRecovery recovery,
-            Runnable onRestore,
-            Runnable onErasure) {
+            StoreRecovery<T> recovery) {
         Platform platform = store.platform();
         Settings settings = engineConfig.settings();
         FanoutListener listener = engineConfig.listener();
-        this.childRegistry = childRegistry;
-        this.nodeCapabilities = nodeCapabilities;
-        this.filterRollout = filterRollout;
-        this.handlerMonitor = handlerMonitor;
+        this.childRegistry = rollouts.childRegistry();
+        this.rollouts = rollouts;
         // The first layout comes from a cache, so it does not count as recent.
         this.surveyedAt = platform.nanoTime() - LayoutCache.ROUTE_PROPAGATION;
-        this.delayRollout = delayRollout;
-        this.rateLimiter = rateLimiter;
         this.recovery = recovery;
         this.leasableResources = new LeasableResources<>(
                 layout, childRegistry.all(), engineConfig.shadowAudits().keySet(), 0);
-        this.membership =
-                new Membership(store.leases(), settings, platform, engineConfig.nodeName(), nodeCapabilities::names);
+        this.membership = new Membership(
+                store.leases(), settings, platform, engineConfig.nodeName(), rollouts.nodeCapabilities()::names);
         // A survey replaces an idle worker's poll only if it ends before that poll is due.
         Duration interval = settings.reconcileInterval();
         boolean early = store.extension(SharedPolls.class).isPresent() && interval.equals(settings.pollInterval());
@@ -141,13 +119,14 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         lagMonitor.failureBuffer().onPending(monitoring::signal);
         this.relays = new LocalRelays(context);
         this.rebuilds = new RebuildWorkerFactory<>(store, engineConfig, childRegistry, new RevokedLeaseTracker());
-        this.housekeeping = new Housekeeping<>(context, childRegistry, onRestore, this::onRetriesRequested);
+        this.housekeeping =
+                new Housekeeping<>(context, childRegistry, recovery::afterRestore, this::onRetriesRequested);
         TimerTransaction<T> firing =
                 new TimerTransaction<>(store.platform(), settings, this::layout, () -> appended(WakeSource.LOCAL));
         this.contendedTimers = context.runner(new ContendedTimerWorker<>(store, settings, firing));
         this.timerWorker = new TimerWorker<>(store, settings, firing, contendedTimers::signal);
         this.timers = context.runner(timerWorker);
-        this.erasureMonitor = new ErasureMonitor(store, settings, onErasure, this::notifyWorkersOfErasure);
+        this.erasureMonitor = new ErasureMonitor(store, settings, recovery::erased, this::notifyWorkersOfErasure);
         ChildRuntimeCache<T> childRuntimeCache = new ChildRuntimeCache<>(
                 store,
                 engineConfig,
@@ -155,8 +134,8 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
                 this::layout,
                 this::appended,
                 this::refreshCapabilities,
-                filterRollout,
-                declaredInstances);
+                rollouts.filterRollout(),
+                rollouts.declaredInstances());
         CursorContext cursorContext = new CursorContext(
                 new LogCache(settings),
                 engineConfig.memoryBudget(),
@@ -168,7 +147,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
                 this::leaveToOthers,
                 platform,
                 new AtomicLong(),
-                rateLimiter,
+                rollouts.rateLimiter(),
                 lagMonitor.handlerTimes(),
                 housekeeping.retryScheduler(),
                 new AtomicReference<>());
@@ -185,7 +164,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     }
 
     void start() {
-        filterRollout.onChange(this::changed);
+        rollouts.filterRollout().onChange(this::changed);
         membership.onJoined(this::reconcileSoon);
         membership.onVerdict(heartbeat::signal);
         heartbeat.signal();
@@ -447,7 +426,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
     public void onSurvey(Survey survey, List<Node> alive) {
         long received = platform().nanoTime();
         boolean over = survey.incarnation().over();
-        if (recovery.run(over) && over) {
+        if (recovery.recoverIfEmptied(over) && over) {
             // Keeps the layout, by which appends are routed.
             reconciler.replaceWorkers();
             return;
@@ -463,43 +442,36 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         leasableResources = leasableResources.of(
                 survey.layout(), childRegistry.all(), survey.incarnation().no());
         surveyedAt = received;
-        if (nodeCapabilities.replaced(leasableResources.replaced())) {
+        if (rollouts.nodeCapabilities().replaced(leasableResources.replaced())) {
             changed();
         }
         context.config().memoryBudget().divideAmong(leasableResources.cursors());
         housekeeping.checkChildren(survey.layout(), alive, membership.isWithdrawn());
-        if (nodeCapabilities.hasUnknownFilters()) { // the whole queue may be waiting for an instance to change
-            refreshCapabilities();
-        }
-        filterRollout.onSurvey(survey, alive, membership.isWithdrawn());
-        if (delayRollout.onSurvey(survey.layout(), alive, membership.isWithdrawn())) {
-            changed();
-        }
-        rateLimiter.onSurvey(survey.layout(), alive, membership.isWithdrawn());
+        rollouts.onSurvey(survey, alive, membership, this::changed);
         cursors.onSurvey(survey, alive, membership.node().orElse(-1));
         housekeeping.scheduleRetries();
         housekeeping.executeRebuildRequests(survey.requestedRebuilds());
-        handlerMonitor.onSurvey(survey, alive, leasableResources.replaced());
+        rollouts.handlerMonitor().onSurvey(survey, alive, leasableResources.replaced());
     }
 
     @Override
     public void sweep() {
         refreshCapabilities();
-        recovery.run(true); // no survey reads the migration history
-        filterRollout.sweep();
+        recovery.recoverIfEmptied(true); // no survey reads the migration history
+        rollouts.filterRollout().sweep();
         housekeeping.sweep();
         erasureMonitor.sweep(context.config(), childRegistry);
-        rateLimiter.sweep();
+        rollouts.rateLimiter().sweep();
     }
 
     private void leaveToOthers(String child, String why) {
-        if (nodeCapabilities.giveUp(child, why)) {
+        if (rollouts.nodeCapabilities().giveUp(child, why)) {
             changed();
         }
     }
 
     private void refreshCapabilities() {
-        if (nodeCapabilities.refresh()) {
+        if (rollouts.nodeCapabilities().refresh()) {
             changed();
         }
     }

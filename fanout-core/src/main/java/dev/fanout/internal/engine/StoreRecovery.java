@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.engine;
+
+import dev.fanout.Settings;
+import dev.fanout.StartRefusedException;
+import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.topology.DeclarationMapper;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Store;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Brings this process up to date after stored data was restored, erased or emptied. */
+public final class StoreRecovery<T> {
+
+    private static final SanitizingLogger LOG = SanitizingLogger.of(Engine.class);
+
+    private final Store<T> store;
+    private final EngineServices<T> services;
+    private final Supplier<Optional<LocalNode<T>>> running;
+    private final EmptiedSchemaRecovery emptiedSchema;
+
+    StoreRecovery(
+            Store<T> store, Settings settings, EngineServices<T> services, Supplier<Optional<LocalNode<T>>> running) {
+        this.store = store;
+        this.services = services;
+        this.running = running;
+        this.emptiedSchema = new EmptiedSchemaRecovery(store, settings.reconcileInterval(), this::reopen);
+    }
+
+    /** See {@link EmptiedSchemaRecovery#run}. */
+    boolean recoverIfEmptied(boolean suspected) {
+        return emptiedSchema.run(suspected);
+    }
+
+    /**
+     * Drops everything that this process has cached of stored data: the layout and routes, claimed events, instance
+     * queues, and the node's workers with their log batches, gates and queue subscriptions. Does not wait for running
+     * deliveries.
+     * <p>Other processes learn of a restore from the database: a node from its survey, a consumer from its next claim
+     * ({@link dev.fanout.spi.Claims#generation()}), and a process that only appends from its periodic read of the
+     * layout.
+     */
+    void invalidateCaches() {
+        services.layoutCache().invalidate();
+        services.consumerManager().invalidateCaches();
+        running.get().ifPresent(LocalNode::invalidateCaches);
+    }
+
+    /** Drops the cached events after an erasure. The node's workers drop their own copies once its survey shows the erasure. */
+    public void erased() {
+        services.subscriptions().wake();
+        services.consumerManager().invalidateCaches();
+        running.get().ifPresent(LocalNode::dropCachedEvents);
+    }
+
+    /** Registers the declarations again, as a restart would: the backup may be older than a stream or a child. */
+    void afterRestore() {
+        services.declaredInstances().invalidate();
+        invalidateCaches();
+        try {
+            services.layoutCache().opened(store.open(services.declaration()));
+        } catch (StartRefusedException refused) {
+            LOG.error("the restored database does not fit this process's declarations: {}", refused.getMessage());
+        }
+    }
+
+    /** Registers everything that this process declares in an emptied schema. */
+    private void reopen() {
+        Layout layout = store.open(DeclarationMapper.afterEmptying(
+                services.declaration(), services.childRegistry().all(), store.platform()));
+        services.childRegistry().all().forEach(child -> services.delayRollout().declare(child, layout));
+        services.layoutCache().opened(layout);
+        services.declaredInstances().declareAgain();
+        // A cleaner may have restarted the nodes' numbers.
+        services.nodeLiveness().reset();
+        invalidateCaches();
+        running.get().ifPresent(LocalNode::recovered);
+    }
+}
