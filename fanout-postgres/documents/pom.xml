@@ -17,7 +17,7 @@
     <maven.install.skip>false</maven.install.skip>
     <maven.deploy.skip>false</maven.deploy.skip>
     <automatic.module.name>dev.fanout.documents</automatic.module.name>
-    <!-- .ci/run sets this in one of its two long builds, so that these tests run once. -->
+    <!-- .ci/run sets this in all but one of its long builds, so that these tests run once. -->
     <documents.skipTests>false</documents.skipTests>
     <skipTests>${documents.skipTests}</skipTests>
     <!-- The tests mostly wait. -->
