@@ -444,7 +444,8 @@ public final class Fanout<T> implements AutoCloseable {
      */
     public Subscription subscribe(
             String stream, Filter filter, @Nullable String tenant, @Nullable String token, Subscriber subscriber) {
-        return engine.subscriptions()
+        return engine.services()
+                .subscriptions()
                 .subscribe(
                         Names.check("stream", Objects.requireNonNull(stream, "stream")),
                         Objects.requireNonNull(filter, "filter"),

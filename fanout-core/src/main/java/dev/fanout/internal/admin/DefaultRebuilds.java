@@ -71,7 +71,9 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
         Set<Option> how = optionSet(options);
         Store<T> store = engine.requireOpen();
         store.history()
-                .begin(new RebuildPlanner<>(store, engine.engineConfig(), engine.childRegistry()).order(child, how));
+                .begin(new RebuildPlanner<>(
+                                store, engine.engineConfig(), engine.services().childRegistry())
+                        .order(child, how));
         engine.changed();
         return store.history().latest(child).orElseThrow();
     }

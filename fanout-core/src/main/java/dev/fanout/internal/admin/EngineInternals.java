@@ -58,9 +58,10 @@ public final class EngineInternals<T> implements EngineAccess.Internals<T> {
 
     @Override
     public Map<String, ManagedStore> managedStores() {
-        RebuildPlanner<T> planner = new RebuildPlanner<>(engine.store(), engine.engineConfig(), engine.childRegistry());
+        RebuildPlanner<T> planner = new RebuildPlanner<>(
+                engine.store(), engine.engineConfig(), engine.services().childRegistry());
         Map<String, ManagedStore> stores = new TreeMap<>();
-        for (var child : engine.childRegistry().all()) {
+        for (var child : engine.services().childRegistry().all()) {
             if (ManagedStore.of(child.projection()).isPresent()) {
                 engine.awaitOpen();
                 stores.put(child.name(), planner.managedStore(child).orElseThrow());
@@ -79,15 +80,15 @@ public final class EngineInternals<T> implements EngineAccess.Internals<T> {
         if (engine.isRunning()) {
             restarts.add(engine::start);
         }
-        boolean consumersStopped = engine.consumerManager().suspend(timeout, restarts);
+        boolean consumersStopped = engine.services().consumerManager().suspend(timeout, restarts);
         return engine.stop(timeout) && consumersStopped;
     }
 
     @Override
     public void setReadsSuspended(boolean suspended) {
-        engine.consumerManager().setCountsSuspended(suspended);
+        engine.services().consumerManager().setCountsSuspended(suspended);
         if (!suspended) {
-            engine.subscriptions().wake();
+            engine.services().subscriptions().wake();
         }
     }
 
@@ -162,7 +163,7 @@ public final class EngineInternals<T> implements EngineAccess.Internals<T> {
 
     @Override
     public void flushRelays(String child) {
-        engine.notificationRouter().flushRelays(child);
+        engine.services().notificationRouter().flushRelays(child);
     }
 
     @Override

@@ -8,14 +8,11 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.append.AppendRoutingTable;
-import dev.fanout.internal.consumer.ConsumerManager;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerRunner;
-import dev.fanout.internal.subscription.Subscriptions;
-import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Platform;
@@ -389,10 +386,6 @@ public final class Engine<T> {
         return services.layoutCache().current(running);
     }
 
-    public ChildRegistry<T> childRegistry() {
-        return services.childRegistry();
-    }
-
     /** Begins a new incarnation at an operator's request. A running node follows up when its survey shows the incarnation. */
     public void restored() {
         requireOpen().attachments().restored("told by an operator", true);
@@ -512,18 +505,6 @@ public final class Engine<T> {
     /** Returns whether this process runs a node, and so publishes and delivers events. */
     public boolean isRunning() {
         return running != null;
-    }
-
-    public ConsumerManager consumerManager() {
-        return services.consumerManager();
-    }
-
-    public Subscriptions subscriptions() {
-        return services.subscriptions();
-    }
-
-    public NotificationRouter notificationRouter() {
-        return services.notificationRouter();
     }
 
     public EngineServices<T> services() {
