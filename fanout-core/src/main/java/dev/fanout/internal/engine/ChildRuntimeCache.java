@@ -20,7 +20,6 @@ import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.engine.PeriodicWork;
-import dev.fanout.spi.internal.engine.SerialProjection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -118,7 +117,7 @@ final class ChildRuntimeCache<T> {
                 DeliveryInterceptorDecorator.child(engineConfig.fanoutInterceptorChain(), generationSpec, true),
                 engineConfig.deliveryContext(spec.name()),
                 engineConfig.periodicWork().getOrDefault(spec.name(), PeriodicWork.NONE),
-                SerialProjection.isDeclaredBy(generationSpec));
+                engineConfig.serialChildren().contains(spec.name()));
     }
 
     /** Forwarded events reach the outbox with the checkpoint, so the local relay is woken without a notification. */

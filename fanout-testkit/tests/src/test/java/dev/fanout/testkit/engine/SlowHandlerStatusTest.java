@@ -15,7 +15,6 @@ import dev.fanout.Status;
 import dev.fanout.Status.Problem;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.spi.internal.engine.EngineAccess;
-import dev.fanout.spi.internal.engine.SerialProjection;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.List;
@@ -63,15 +62,10 @@ class SlowHandlerStatusTest extends VirtualScene {
 
     @Test
     void a_serial_handler_is_told_that_partitions_do_not_help() {
-        class Serial implements TransactionalProjection<MemoryTransaction>, SerialProjection {
+        class Serial implements TransactionalProjection<MemoryTransaction> {
             @Override
             public Outcome apply(Event event, MemoryTransaction tx) {
                 return handle();
-            }
-
-            @Override
-            public boolean isSerial() {
-                return true;
             }
         }
         EngineAccess.of(builder).serial("mail");

@@ -13,14 +13,13 @@ import dev.fanout.documents.DocumentStream;
 import dev.fanout.documents.Documents;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.spi.internal.engine.EngineAccess;
-import dev.fanout.spi.internal.engine.SerialProjection;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 
 /** A table whose documents share the engine with the other features, and a transactional copy of them. */
-final class Catalog implements TransactionalProjection<Connection>, SerialProjection {
+final class Catalog implements TransactionalProjection<Connection> {
 
     static final String STREAM = "article";
     static final String CHILD = "article-copy";
@@ -64,11 +63,6 @@ final class Catalog implements TransactionalProjection<Connection>, SerialProjec
         assertThat(database.column("select concat(id, document) from article_copy"))
                 .containsExactlyInAnyOrderElementsOf(
                         database.column("select concat(id, document) from (" + QUERY + ") q"));
-    }
-
-    @Override
-    public boolean isSerial() {
-        return true;
     }
 
     @Override

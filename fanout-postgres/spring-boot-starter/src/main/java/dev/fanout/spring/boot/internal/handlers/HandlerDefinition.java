@@ -9,7 +9,6 @@ import dev.fanout.Projection;
 import dev.fanout.StartRefusedException;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.spi.ProjectionAdapter;
-import dev.fanout.spi.internal.engine.SerialProjection;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.internal.transaction.JoiningAttributeSource;
 import dev.fanout.spring.boot.internal.transaction.SpringDeliveryInterceptor;
@@ -27,8 +26,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.ResourceLoader;
 
 /** The projection of all {@link FanoutHandler} methods with one name. It obtains their beans on first use. Thread-safe. */
-final class HandlerDefinition
-        implements Projection, TransactionalProjection<Connection>, SerialProjection, ProjectionAdapter {
+final class HandlerDefinition implements Projection, TransactionalProjection<Connection>, ProjectionAdapter {
 
     private static final String DEFAULT_CONCURRENCY = "8";
 
@@ -155,8 +153,7 @@ final class HandlerDefinition
         return methods.get(0).transactional();
     }
 
-    @Override
-    public boolean isSerial() {
+    boolean isSerial() {
         return serial;
     }
 
