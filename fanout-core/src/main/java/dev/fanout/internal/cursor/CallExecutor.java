@@ -23,6 +23,7 @@ import java.util.function.LongSupplier;
 record CallExecutor(
         OwnedPartition partition,
         ChildSpec<?> spec,
+        CommitMode mode,
         BatchDelivery delivery,
         ProjectionInvoker invoker,
         Dispatcher dispatcher,
@@ -45,15 +46,11 @@ record CallExecutor(
             return Input.UNKNOWN;
         }
         try (CallWatchdog watchdog = invoker.callWatchdog()) {
-            watchdog.begin();
-            try {
-                boolean batches = BatchMethod.takesBatches(projection, spec.transactional() != null);
-                return batches ? Input.BATCHES : Input.SINGLE_EVENTS;
-            } catch (Throwable unopened) {
-                return Input.UNKNOWN; // The batch method tries again, and reports the failure.
-            } finally {
-                watchdog.endUntimed();
-            }
+            boolean transactional = spec.transactional() != null;
+            boolean batches = watchdog.call(null, () -> BatchMethod.takesBatches(projection, transactional));
+            return batches ? Input.BATCHES : Input.SINGLE_EVENTS;
+        } catch (Throwable unopened) {
+            return Input.UNKNOWN; // The batch method tries again, and reports the failure.
         }
     }
 
@@ -78,9 +75,9 @@ record CallExecutor(
                 event -> dispatcher.attempt(call, event),
                 partition.slice(nanos),
                 clock,
-                () -> checkpointer.prepareCommit(call));
+                () -> mode.prepareCommit(call, checkpointer));
         // Filling a queue or a child stream is the engine's own work.
-        if (LazyGenerationProjection.projectionOf(spec) == null) {
+        if (!mode.callsProjection()) {
             return delivery.deliver(batch.apply(partition::now));
         }
         MdcScope mdc = new MdcScope();

@@ -4,7 +4,7 @@ package dev.fanout.internal.cursor;
 import dev.fanout.internal.delivery.OwnedPartition;
 import dev.fanout.internal.dispatch.Dispatcher;
 import dev.fanout.internal.dispatch.Window;
-import dev.fanout.internal.log.PendingCacheInvalidation;
+import dev.fanout.internal.log.PartitionReader;
 import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.internal.ratelimit.TokenBucket;
 import dev.fanout.internal.runtime.NextStep;
@@ -31,7 +31,7 @@ final class CallLimits {
     private final @Nullable RateLimiter limiter;
     private final PoolLimiter.Caller pool;
     private final CrashGuard crashGuard;
-    private final PendingCacheInvalidation invalidation;
+    private final PartitionReader log;
 
     private volatile boolean draining;
     private @Nullable TokenBucket bucket;
@@ -45,13 +45,13 @@ final class CallLimits {
             @Nullable RateLimiter limiter,
             PoolLimiter.Caller pool,
             CrashGuard crashGuard,
-            PendingCacheInvalidation invalidation) {
+            PartitionReader log) {
         this.partition = partition;
         this.dispatcher = dispatcher;
         this.limiter = limiter;
         this.pool = pool;
         this.crashGuard = crashGuard;
-        this.invalidation = invalidation;
+        this.log = log;
     }
 
     /** Any thread may call this. The dispatcher counts the permits. */
@@ -61,7 +61,7 @@ final class CallLimits {
 
     /** Returns false while the window may be out of date, or after {@link #drain}. */
     boolean isCurrent() {
-        return !draining && !invalidation.isRequested();
+        return !draining && !log.isInvalid();
     }
 
     void drain() {

@@ -187,11 +187,8 @@ final class CallRunner {
                 && backlogEvents
                         >= Math.min(BACKLOG_RECORDS, partition.settings().slabRecords());
         backlogEvents = 0;
-        if (checkpointWanted.getAndSet(false) && !isBacklog) {
-            return Timing.NOW;
-        }
-        if (isBacklog) {
-            return Timing.BACKGROUND;
+        if (checkpointWanted.getAndSet(false) || isBacklog) {
+            return isBacklog ? Timing.BACKGROUND : Timing.NOW;
         }
         return limits.hasReadyCall() ? Timing.DEFERRED : Timing.DEFERRABLE;
     }

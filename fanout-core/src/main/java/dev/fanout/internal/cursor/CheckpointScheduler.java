@@ -49,21 +49,21 @@ final class CheckpointScheduler {
         return interval;
     }
 
-    /** Records a batch that was settled without a failure. Returns whether the traffic is sustained. */
-    boolean recordBatch() {
-        long now = platform.nanoTime();
-        streak = now - lastBatchAt < interval.toNanos() / 2 ? Math.min(streak + 1, SUSTAINED) : 0;
-        lastBatchAt = now;
-        return streak == SUSTAINED;
-    }
-
     /** Makes the next batches checkpoint immediately, until the traffic has proved sustained again. */
     void reset() {
         streak = 0;
     }
 
-    /** Returns whether the checkpoint may stay pending, and starts the interval if it is new. */
-    boolean tryDefer() {
+    /** Returns whether the checkpoint may stay pending, and starts the interval if it is new. A full one never does. */
+    boolean tryDefer(boolean callsReady, boolean hasNewBatch, boolean isFull) {
+        if (hasNewBatch && !callsReady) {
+            long now = platform.nanoTime();
+            streak = now - lastBatchAt < interval.toNanos() / 2 ? Math.min(streak + 1, SUSTAINED) : 0;
+            lastBatchAt = now;
+        }
+        if (isFull || !(callsReady || (hasNewBatch ? streak == SUSTAINED : isDeferring()))) {
+            return false;
+        }
         if (deadline == null) {
             deadline = new Deadline(platform.nanoTime(), interval);
             if (!waiterRegistry.onNextWait(child, onWait)) {

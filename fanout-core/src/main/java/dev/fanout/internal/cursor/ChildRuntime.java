@@ -45,19 +45,8 @@ public record ChildRuntime<T>(
         PeriodicWork periodicWork,
         boolean serial) {
 
-    /**
-     * Returns the runtime for a backfill. It also applies the parents' filters, which history events have not passed.
-     */
-    public ChildRuntime<T> forBackfill() {
-        return with(pathFilter.get(), interceptedForHistory);
-    }
-
-    /** Returns a runtime for a backfill that calls a wrapper of the projection. */
-    public ChildRuntime<T> calling(ChildSpec<T> wrapper) {
-        return with(childFilter, wrapper);
-    }
-
-    private ChildRuntime<T> with(ChildFilter filter, ChildSpec<T> projection) {
+    /** Returns a runtime for a backfill. Its filter MUST include the parents', which history events have not passed. */
+    public ChildRuntime<T> forBackfill(ChildFilter filter, ChildSpec<T> projection) {
         return new ChildRuntime<>(
                 spec,
                 filter,

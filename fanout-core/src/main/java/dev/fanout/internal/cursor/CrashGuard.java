@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cursor;
 
+import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.OwnedPartition;
@@ -10,8 +11,6 @@ import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.internal.dispatch.Window;
 import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.internal.CrashNotes;
 import java.time.Duration;
 import java.util.Arrays;
@@ -53,7 +52,6 @@ final class CrashGuard {
     /** Ends the isolation of a slow batch handler after a minute per thread. A culprit beyond that costs further deaths. */
     private static final int BATCH_SPEEDUP = 15;
 
-    private final Lease lease;
     private final OwnedPartition partition;
     private final Window window;
     private final int threads;
@@ -81,7 +79,6 @@ final class CrashGuard {
             Window window,
             Duration timeout,
             AtomicReference<@Nullable Deadline> nodeSuspect) {
-        this.lease = partition.lease();
         this.partition = partition;
         this.window = window;
         this.threads = mode.target().threads();
@@ -89,18 +86,19 @@ final class CrashGuard {
         this.notes = mode.callsProjection() ? partition.extension(CrashNotes.class) : null;
         this.nodeSuspect = nodeSuspect;
         this.lastCallDelay =
-                new Deadline(now(), partition.settings().leaseLength().multipliedBy(2));
+                new Deadline(partition.now(), partition.settings().leaseLength().multipliedBy(2));
     }
 
     /** Reads the lease's record, once. MUST precede the first call. */
     void load() {
         if (notes != null && !loaded) {
-            CrashNotes.Crashes stored = notes.crashes(lease);
+            CrashNotes.Crashes stored = notes.crashes(partition.lease());
             stored.events().forEach(event -> crashes.merge(event, 1, Integer::sum));
             deaths = stored.deaths();
             loaded = true;
             if (deaths >= CrashNotes.DEATHS_TO_ISOLATE) {
-                LOG.info("resource={} delivers single events for a while, after deaths={}", lease.resource(), deaths);
+                String resource = partition.lease().resource();
+                LOG.info("resource={} delivers single events for a while, after deaths={}", resource, deaths);
             }
         }
     }
@@ -108,7 +106,7 @@ final class CrashGuard {
     /** Stores the counts that have changed outside a call, or whose write has failed. */
     void flush() {
         unstored.forEach((event, count) -> {
-            Objects.requireNonNull(notes).closeNote(lease, event, count);
+            Objects.requireNonNull(notes).closeNote(partition.lease(), event, count);
             unstored.remove(event);
         });
     }
@@ -118,7 +116,7 @@ final class CrashGuard {
         openNotes.forEach((event, thread) -> {
             if (Arrays.stream(thread.getStackTrace())
                     .noneMatch(frame -> frame.getClassName().equals("java.lang.Shutdown"))) {
-                Objects.requireNonNull(notes).closeNote(lease, event, crashes.getOrDefault(event, 0));
+                Objects.requireNonNull(notes).closeNote(partition.lease(), event, crashes.getOrDefault(event, 0));
             }
         });
     }
@@ -130,14 +128,13 @@ final class CrashGuard {
     /** A requeued culprit isolates the partition at once. */
     boolean isIsolated() {
         return deaths >= CrashNotes.DEATHS_TO_ISOLATE
-                || (!crashes.isEmpty()
-                        && crashes.keySet().stream().map(CrashGuard::entityOf).anyMatch(window::isRedelivering));
+                || (!crashes.isEmpty() && crashes.keySet().stream().anyMatch(this::isRedelivered));
     }
 
     /** Returns the nanoseconds until a postponed call may be taken again. */
     long nextCallIn() {
         Deadline current = delay;
-        return current == null ? 0 : current.remaining(now()).toNanos();
+        return current == null ? 0 : current.remaining(partition.now()).toNanos();
     }
 
     /** Resets the deaths if the suspects are passed, as they are once the cursor has {@code caughtUp}. */
@@ -147,7 +144,7 @@ final class CrashGuard {
                 return;
             }
         }
-        Objects.requireNonNull(notes).resetDeaths(lease);
+        Objects.requireNonNull(notes).resetDeaths(partition.lease());
         deaths = 0;
     }
 
@@ -172,24 +169,25 @@ final class CrashGuard {
             return counted.call();
         }
         Slot slot = call.slots().get(0);
-        String event = keyOf(slot.record());
+        String event = keyOf(slot);
         int before = crashes.getOrDefault(event, 0);
         if (before >= CRASHES_TO_PARK) {
-            String cause = "the process died repeatedly while it handled "
-                    + slot.record().event().entity() + " version "
-                    + slot.record().event().version()
-                    + "; look for an OutOfMemoryError or an exit in the handler before you requeue it";
+            Event culprit = slot.record().event();
+            String cause =
+                    "the process died repeatedly while it handled " + culprit.entity() + " version " + culprit.version()
+                            + "; look for an OutOfMemoryError or an exit in the handler before you requeue it";
             return new DeliveryResult(List.of(Outcome.park(cause)), false);
         }
-        Deadline turn = new Deadline(now(), timeout);
-        boolean isEarly = before == CRASHES_TO_PARK - 1 && !slot.isRequested() && !lastCallDelay.isExpired(now());
+        Deadline turn = new Deadline(partition.now(), timeout);
+        boolean isEarly =
+                before == CRASHES_TO_PARK - 1 && !slot.isRequested() && !lastCallDelay.isExpired(partition.now());
         if (isEarly || (before > 0 && !tryTake(turn))) {
-            delay = isEarly ? lastCallDelay : new Deadline(now(), POLL);
+            delay = isEarly ? lastCallDelay : new Deadline(partition.now(), POLL);
             return DeliveryResult.NOT_CALLED;
         }
         CrashNotes store = Objects.requireNonNull(notes);
         try {
-            store.openNote(lease, event);
+            store.openNote(partition.lease(), event);
             openNotes.put(event, Thread.currentThread());
             DeliveryResult result = partition.mayCall() ? counted.call() : DeliveryResult.NOT_CALLED;
             if (!result.outcomes().isEmpty()) {
@@ -200,7 +198,7 @@ final class CrashGuard {
             openNotes.remove(event);
             nodeSuspect.compareAndSet(turn, null);
             try {
-                store.closeNote(lease, event, crashes.getOrDefault(event, 0));
+                store.closeNote(partition.lease(), event, crashes.getOrDefault(event, 0));
             } catch (RuntimeException failure) {
                 unstored.put(event, crashes.getOrDefault(event, 0));
                 onStoreFailure.accept(failure);
@@ -211,14 +209,14 @@ final class CrashGuard {
     /** A turn expires, so that a call that hangs blocks no other partition. */
     private boolean tryTake(Deadline turn) {
         Deadline other = nodeSuspect.get();
-        return (other == null || other.isExpired(now())) && nodeSuspect.compareAndSet(other, turn);
+        return (other == null || other.isExpired(partition.now())) && nodeSuspect.compareAndSet(other, turn);
     }
 
     private DeliveryResult count(Callable<DeliveryResult> body, boolean timed) throws Exception {
         if (!hasSuspects() || !beginSuspect()) {
             return body.call();
         }
-        long begun = now();
+        long begun = partition.now();
         int acknowledged = 0;
         try {
             DeliveryResult result = body.call();
@@ -229,7 +227,7 @@ final class CrashGuard {
                 running--;
                 calls++;
                 events += acknowledged;
-                nanos += Math.max(0, now() - begun - CALL_OVERHEAD) / (timed ? 1 : BATCH_SPEEDUP);
+                nanos += Math.max(0, partition.now() - begun - CALL_OVERHEAD) / (timed ? 1 : BATCH_SPEEDUP);
             }
         }
     }
@@ -241,8 +239,8 @@ final class CrashGuard {
     }
 
     /** Records that an event is stored as parked. A culprit gets one more call when it is requeued. */
-    void parked(LogRecord record) {
-        String event = keyOf(record);
+    void parked(Slot slot) {
+        String event = keyOf(slot);
         if (crashes.getOrDefault(event, 0) >= CRASHES_TO_PARK) {
             crashes.put(event, CRASHES_TO_PARK - 1);
             unstored.put(event, CRASHES_TO_PARK - 1);
@@ -255,16 +253,11 @@ final class CrashGuard {
     }
 
     /** The key is a stored format. A latest-only child may get another version after each death. */
-    private String keyOf(LogRecord record) {
-        return record.entityNo() + ":"
-                + (window.isLatestOnly() ? 0 : record.event().version());
+    private String keyOf(Slot slot) {
+        return slot.record().entityNo() + ":" + (window.isLatestOnly() ? 0 : slot.version());
     }
 
-    private static long entityOf(String key) {
-        return Long.parseLong(key.substring(0, key.indexOf(':')));
-    }
-
-    private long now() {
-        return partition.now();
+    private boolean isRedelivered(String key) {
+        return window.redelivered(Long.parseLong(key.substring(0, key.indexOf(':')))) > 0;
     }
 }

@@ -15,10 +15,12 @@ import dev.fanout.internal.runtime.BackgroundCall;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Cursors.Advance;
+import dev.fanout.spi.Cursors.Parking;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.LogRecord;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -60,14 +62,12 @@ final class CursorCheckpointer {
     private final CheckpointScheduler scheduler;
     private final CursorReporter reporter;
     private final Runnable beforeCheckpoint;
-    private final Runnable invalidate;
     private final List<Runnable> afterParking = new ArrayList<>();
     private @Nullable BackgroundWrite background;
     private long seenSettled;
     private long urgentFrom;
     private boolean abandoned;
 
-    /** Running {@code invalidate} makes the worker reload its state before it starts another call. */
     CursorCheckpointer(
             OwnedPartition partition,
             CommitMode mode,
@@ -76,8 +76,7 @@ final class CursorCheckpointer {
             PartitionReader log,
             CheckpointScheduler scheduler,
             CursorReporter reporter,
-            Runnable beforeCheckpoint,
-            Runnable invalidate) {
+            Runnable beforeCheckpoint) {
         this.partition = partition;
         this.mode = mode;
         this.window = window;
@@ -86,7 +85,6 @@ final class CursorCheckpointer {
         this.scheduler = scheduler;
         this.reporter = reporter;
         this.beforeCheckpoint = beforeCheckpoint;
-        this.invalidate = invalidate;
     }
 
     /** Writes what the window has settled, or defers it. */
@@ -112,12 +110,8 @@ final class CursorCheckpointer {
             scheduler.clear();
             CheckpointContent content = checkpointContent();
             background = new BackgroundWrite(content, BackgroundCall.start(partition.platform(), () -> write(content)));
-        } else {
-            boolean sustained =
-                    (hasNews && timing == Timing.DEFERRABLE) ? scheduler.recordBatch() : scheduler.isDeferring();
-            if (!(sustained || timing == Timing.DEFERRED) || window.hasUnsavedBatch() || !scheduler.tryDefer()) {
-                flush();
-            }
+        } else if (!scheduler.tryDefer(timing == Timing.DEFERRED, hasNews, window.hasUnsavedBatch())) {
+            flush();
         }
     }
 
@@ -143,7 +137,7 @@ final class CursorCheckpointer {
             } catch (RuntimeException | Error failure) {
                 // A fenced write is repeated at the end, to record the calls that have run meanwhile.
                 abandoned = !(failure instanceof StoreUnavailableException || failure instanceof FencedException);
-                invalidate.run();
+                log.invalidate();
                 throw failure;
             }
         }
@@ -167,7 +161,7 @@ final class CursorCheckpointer {
         } catch (RuntimeException | Error failure) {
             LOG.debug("partition={} a background checkpoint failed, and is written again", log.partition(), failure);
             // MUST reload even if the second write succeeds: the server may have crashed in between.
-            invalidate.run();
+            log.invalidate();
             return false;
         }
         saved(write.content(), checkpoint);
@@ -190,18 +184,13 @@ final class CursorCheckpointer {
         return checkpoint;
     }
 
-    /** Prepares what a call's own transaction stores. Runs on the call's thread. */
-    CommitBuilder prepareCommit(Call call) {
-        return mode.prepareCommit(call, this);
-    }
-
     /** Prepares a checkpoint of the call's events and of everything that is settled. */
     CommitBuilder prepareCheckpoint(Call call) {
         Optional<LogRecord> undone = log.findUndone(window.pageEnds(call.slots()));
         return outcomes -> {
             CheckpointContent content = window.checkpointContent(cursor.cursor().position(), call.slots(), outcomes);
             return new Commit(mode.checkpoint(content, cursor, undone.or(() -> last(content.pageEnds()))), stored -> {
-                window.acknowledge(call, outcomes);
+                window.acknowledge(call, outcomes, Map.of());
                 saved(content, stored);
                 report(content, stored);
             });
@@ -210,14 +199,14 @@ final class CursorCheckpointer {
 
     /** Prepares a commit of only the gate of the call's entity. Thread-safe. */
     CommitBuilder prepareGate(Call call) {
+        long entity = call.slots().get(0).record().entityNo();
         List<LogRecord> ends = window.pageEnds(call.slots());
         Optional<LogRecord> toVerify = log.findUndone(ends).or(() -> last(ends));
         return outcomes -> {
-            LogRecord newest = outcomes.isEmpty()
-                    ? null
-                    : call.slots().get(outcomes.size() - 1).record();
-            Advance gate =
-                    cursor.gateCommit(newest, window.gateBefore(call.slots().get(0)), toVerify);
+            long newest = call.slots().get(Math.max(0, outcomes.size() - 1)).version();
+            Map<Long, Long> raised = outcomes.isEmpty() ? Map.of() : Map.of(entity, newest);
+            Map<Long, Long> replaced = outcomes.isEmpty() ? Map.of() : Map.of(entity, window.gateBefore(call));
+            Advance gate = cursor.advance(same -> same, raised, replaced, Parking.NONE, List.of(), toVerify);
             return new Commit(gate, stored -> window.acknowledge(call, outcomes, stored.gates()));
         };
     }
@@ -246,7 +235,7 @@ final class CursorCheckpointer {
     void verifyCursor() {
         if (log.source().needsVerification() && !cursor.reloadAndCompare()) {
             abandoned = true;
-            invalidate.run();
+            log.invalidate();
         }
     }
 

@@ -7,7 +7,6 @@ import dev.fanout.internal.await.WaiterRegistry;
 import dev.fanout.internal.failure.RetryScheduler;
 import dev.fanout.internal.lag.HandlerTimes;
 import dev.fanout.internal.lag.PartitionFailureBuffer;
-import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.internal.runtime.Deadline;
@@ -27,7 +26,6 @@ import org.jspecify.annotations.Nullable;
  * @param runningSuspect the timeout of the running call whose event was in a crash, if there is one
  */
 public record CursorContext(
-        LogCache logCache,
         MemoryBudget memoryBudget,
         Settings settings,
         FanoutListener listener,
@@ -40,24 +38,4 @@ public record CursorContext(
         @Nullable RateLimiter rateLimiter,
         HandlerTimes handlerTimes,
         RetryScheduler retryScheduler,
-        AtomicReference<@Nullable Deadline> runningSuspect) {
-
-    /** Returns a copy with another cache and other settings. */
-    public CursorContext with(LogCache otherCache, Settings otherSettings) {
-        return new CursorContext(
-                otherCache,
-                memoryBudget,
-                otherSettings,
-                listener,
-                leaseGuard,
-                waiterRegistry,
-                failureBuffer,
-                unknownEventHandler,
-                platform,
-                erasures,
-                rateLimiter,
-                handlerTimes,
-                retryScheduler,
-                runningSuspect);
-    }
-}
+        AtomicReference<@Nullable Deadline> runningSuspect) {}

@@ -4,12 +4,12 @@ package dev.fanout.internal.cursor;
 import dev.fanout.ChildSpec;
 import dev.fanout.Event;
 import dev.fanout.FailureKind;
-import dev.fanout.FanoutListener;
 import dev.fanout.Outcome;
 import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.lag.HandlerTimes;
 import dev.fanout.internal.lag.PartitionFailureBuffer;
 import dev.fanout.internal.runtime.AsyncCalls;
+import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.HangListener;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Cursors.Advance;
@@ -38,8 +38,8 @@ public final class CursorReporter implements HangListener {
     private final Attachment attachment;
     private final String child;
     private final int partition;
+    private final String label;
     private final CursorContext node;
-    private final FanoutListener listener;
     private final LongSupplier position;
 
     private HandlerTimes.@Nullable Meter meter;
@@ -55,8 +55,8 @@ public final class CursorReporter implements HangListener {
         this.attachment = attachment;
         this.child = attachment.child();
         this.partition = partition;
+        this.label = "child=" + child + " partition=" + partition;
         this.node = node;
-        this.listener = node.listener();
         this.position = position;
         if (timed != null) {
             ChildSpec<?> spec = timed.spec();
@@ -68,7 +68,7 @@ public final class CursorReporter implements HangListener {
     }
 
     /** Stores a cause of failure for the status. */
-    void store(String cause, Kind kind, @Nullable FailedEvent event) {
+    private void store(String cause, Kind kind, @Nullable FailedEvent event) {
         node.failureBuffer().add(new Failure(new Failed(attachment.no(), partition, cause), kind, event));
     }
 
@@ -87,12 +87,12 @@ public final class CursorReporter implements HangListener {
         List<Event> events = acknowledged.stream().map(LogRecord::event).toList();
         node.waiterRegistry().applied(child, events);
         if (!events.isEmpty()) {
-            listener.acknowledged(child, partition, events);
+            node.listener().acknowledged(child, partition, events);
         }
         Counts now = checkpoint.to().counts().minus(checkpoint.from().counts());
-        listener.delivered(child, partition, now.applied(), now.gated(), now.skipped(), now.filtered());
+        node.listener().delivered(child, partition, now.applied(), now.gated(), now.skipped(), now.filtered());
         if (now.lost() > 0) {
-            listener.lost(child, partition, now.lost());
+            node.listener().lost(child, partition, now.lost());
         }
     }
 
@@ -111,9 +111,8 @@ public final class CursorReporter implements HangListener {
         if (failures == 1) {
             warnThrottled(
                     "failed a delivery",
-                    "child={} partition={} position={}{} delivery failed and will be tried again: {}",
-                    child,
-                    partition,
+                    "{} position={}{} delivery failed and will be tried again: {}",
+                    label,
                     position.getAsLong(),
                     name(event),
                     FailurePolicy.summarize(failedOutcome),
@@ -122,20 +121,19 @@ public final class CursorReporter implements HangListener {
         if (failedOutcome instanceof Outcome.Unknown unknown) {
             node.unknownEventHandler().accept(attachment.declared(), unknown.why());
         }
-        listener.failed(child, partition, failures, cause, pause);
+        node.listener().failed(child, partition, failures, cause, pause);
     }
 
     /** Reports that a shared transaction was rolled back, and for how long events get a transaction each. */
     void conflicted() {
         warnThrottled(
                 "rolled back a shared transaction",
-                "child={} partition={} rolled back a transaction of several events to end a lock conflict, and repeats"
+                "{} rolled back a transaction of several events to end a lock conflict, and repeats"
                         + " their calls. Events share no transaction for {} s. If this recurs, declare transactionPerEvent(),"
                         + " or REQUIRES_NEW on a @FanoutHandler",
-                child,
-                partition,
+                label,
                 SharedTransaction.PAUSE.toSeconds());
-        listener.conflicted(child, partition);
+        node.listener().conflicted(child, partition);
     }
 
     /** Records a failure of the worker itself, as opposed to the child. The worker's runner logs it and retries. */
@@ -143,22 +141,26 @@ public final class CursorReporter implements HangListener {
         store(FailurePolicy.describe(Outcome.failed(cause)), FailurePolicy.kindOf(Outcome.failed(cause)), null);
     }
 
+    void periodicWorkFailed(Throwable cause, int attempts, Duration pause) {
+        store(FailureText.full(cause), FailurePolicy.kindOf(Outcome.failed(cause)), null);
+        node.listener().failed(child, partition, attempts, cause, pause);
+    }
+
     /** Reports a call that has not returned despite an interrupt, and so needs an operator. */
     @Override
     public void hangs(Duration elapsed, @Nullable Event event) {
         LOG.warn(
-                "child={} partition={} elapsed={}{} a call of its projection or filter was interrupted and does not return;"
+                "{} elapsed={}{} a call of its projection or filter was interrupted and does not return;"
                         + " its events are blocked until it does: find the call in a thread dump, and"
                         + " restart the process if it never will",
-                child,
-                partition,
+                label,
                 elapsed,
                 name(event));
         store(
                 "a call was interrupted and does not return; it has run for " + elapsed,
                 Kind.HANGING,
                 event == null ? null : describe(event, Duration.ZERO, true));
-        listener.hanging(child, partition, elapsed);
+        node.listener().hanging(child, partition, elapsed);
     }
 
     @Override
@@ -171,19 +173,14 @@ public final class CursorReporter implements HangListener {
     /** Reports that a hanging call has returned. */
     @Override
     public void returned(Duration elapsed) {
-        LOG.warn(
-                "child={} partition={} elapsed={} the call returned, and the partition resumes",
-                child,
-                partition,
-                elapsed);
+        LOG.warn("{} elapsed={} the call returned, and the partition resumes", label, elapsed);
     }
 
     /** Reports that a batch was too large to read. */
     void unreadable(int records, Throwable cause) {
         LOG.warn(
-                "child={} partition={} position={}: a batch can't be read, retrying with records={}",
-                child,
-                partition,
+                "{} position={}: a batch can't be read, retrying with records={}",
+                label,
                 position.getAsLong(),
                 records,
                 cause);
@@ -192,7 +189,7 @@ public final class CursorReporter implements HangListener {
     /** Reports recovery, if an attempt had failed. */
     void recovered() {
         if (failures > 0) {
-            LOG.info("child={} partition={} delivers again after attempts={}", child, partition, failures);
+            LOG.info("{} delivers again after attempts={}", label, failures);
             failures = 0;
         }
     }
@@ -217,24 +214,22 @@ public final class CursorReporter implements HangListener {
     void parked(LogRecord record, Blocked blocked, Outcome failure) {
         warnThrottled(
                 "parked an entity, see children().parked(..)",
-                "child={} partition={} parked {} at version={} after attempts={}: {}",
-                child,
-                partition,
+                "{} parked {} at version={} after attempts={}: {}",
+                label,
                 record.event().entity(),
                 record.event().version(),
                 blocked.attempts(),
                 FailurePolicy.summarize(failure));
         store(blocked.cause(), FailurePolicy.kindOf(failure), null);
-        listener.parked(child, partition, record.event(), FailurePolicy.summarize(failure));
+        node.listener().parked(child, partition, record.event(), FailurePolicy.summarize(failure));
         node.waiterRegistry().parked(child, record.event().entity());
     }
 
     /** Reports a parked entity that no automatic retry will requeue. */
     void gaveUp(Event event, Outcome failure) {
-        listener.gaveUp(child, null, event, failure);
+        node.listener().gaveUp(child, null, event, failure);
     }
 
-    /** Reports a parked entity that needs an automatic retry. */
     void retryNeeded(long callBegun) {
         node.retryScheduler().parked(attachment, callBegun);
     }

@@ -17,6 +17,7 @@ import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.engine.PeriodicWork;
 
 /**
  * Delivers one partition to one child. It runs the {@link DeliveryLoop} while it holds the lease, and recovers from
@@ -69,6 +70,10 @@ public final class CursorWorker implements Worker, LogCache.CacheReader {
         return partition.lease().resource();
     }
 
+    public PeriodicWorker with(PeriodicWork work) {
+        return new PeriodicWorker(this, work, partition, reporter, handle::signal);
+    }
+
     public Attachment attachment() {
         return partition.attachment();
     }
@@ -114,7 +119,7 @@ public final class CursorWorker implements Worker, LogCache.CacheReader {
 
     /** Invalidates the cached state, which may be ahead of the store. The next step reloads it. */
     public void invalidate() {
-        loop.invalidation().request();
+        log.invalidate();
     }
 
     /**
@@ -163,7 +168,7 @@ public final class CursorWorker implements Worker, LogCache.CacheReader {
             reporter.stepFailed(failure);
             throw failure;
         } finally {
-            cursor.trimCache(context.logCache().cursors());
+            cursor.trimCache(log.cursorsOnNode());
         }
     }
 

@@ -3,7 +3,6 @@ package dev.fanout.internal.cursor;
 
 import dev.fanout.internal.delivery.BatchDelivery;
 import dev.fanout.internal.dispatch.Window;
-import dev.fanout.internal.log.PendingCacheInvalidation;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.spi.UnreadableException;
 import java.time.Duration;
@@ -28,19 +27,18 @@ record DeliveryLoop(
         CursorFailures failures,
         PendingRetries retries,
         CursorCheckpointer checkpointer,
-        CrashGuard crashGuard,
-        PendingCacheInvalidation invalidation) {
+        CrashGuard crashGuard) {
 
     /** Takes a step. While a reload waits for running calls, the next follows after {@code poll}. */
     NextStep step(Duration poll) throws Exception {
         reader.wake();
         boolean wasDrained = reader.isDrained();
-        if (invalidation.isRequested() && !reload()) {
+        if (reader.isInvalid() && !reload()) {
             return NextStep.idleFor(poll);
         }
         crashGuard.load();
         settle();
-        if (!invalidation.isRequested()) {
+        if (!reader.isInvalid()) {
             redelivery.answerDiscards();
         }
         Duration pause = retries.remainingPause();
@@ -49,7 +47,7 @@ record DeliveryLoop(
             return NextStep.idleFor(pause);
         }
         checkpointer.verifyCursor();
-        if (invalidation.isRequested()) {
+        if (reader.isInvalid()) {
             return NextStep.NOW;
         }
         NextStep next = admit(wasDrained).orSooner(runner.run());
@@ -98,8 +96,8 @@ record DeliveryLoop(
         }
         checkpointer.flush();
         checkpointer.reset();
-        invalidation.apply();
         reader.reset();
+        failures.tombstones().reset();
         redelivery.reset();
         return true;
     }

@@ -2,6 +2,7 @@
 package dev.fanout.internal.cursor;
 
 import dev.fanout.internal.delivery.CursorState;
+import dev.fanout.internal.delivery.Disposition;
 import dev.fanout.internal.delivery.OwnedPartition;
 import dev.fanout.internal.dispatch.Window;
 import dev.fanout.spi.Cursors.Gate;
@@ -11,10 +12,14 @@ import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.EventDiscards;
 import dev.fanout.spi.internal.EventDiscards.Discard;
 import dev.fanout.spi.internal.FailureFacts;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,9 +58,15 @@ final class DiscardedEvents {
         requested.set(true);
     }
 
-    boolean contains(LogRecord record) {
-        return !accepted.isEmpty()
-                && accepted.contains(new Key(record.entityNo(), record.event().version()));
+    /** Returns a mutable map, by position, of the records that are given up and whose entity meets a condition. */
+    Map<Long, Disposition> among(List<LogRecord> records, Predicate<Long> entities) {
+        Map<Long, Disposition> found = new HashMap<>();
+        for (LogRecord one : accepted.isEmpty() ? List.<LogRecord>of() : records) {
+            if (accepted.contains(new Key(one.entityNo(), one.event().version())) && entities.test(one.entityNo())) {
+                found.put(one.position(), Disposition.DISCARDED);
+            }
+        }
+        return found;
     }
 
     /** Reads and answers the requests, if there may be any. MUST precede every admission. */

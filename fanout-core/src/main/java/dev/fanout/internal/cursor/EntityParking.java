@@ -39,7 +39,7 @@ record EntityParking(
                 policy.isRetriedAutomatically(failure));
         dispatcher.release(failed, () -> window.park(blocked));
         checkpointer.afterParking(() -> {
-            crashGuard.parked(record);
+            crashGuard.parked(culprit);
             if (blocked.automatic()) {
                 reporter.retryNeeded(failed.call().begun());
             }

@@ -5,8 +5,9 @@ import dev.fanout.internal.delivery.Disposition;
 import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Parked.Request;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class NewestParkedEventSearch {
 
     private final Request request;
-    private final Function<List<LogRecord>, List<Slot>> filter;
+    private final PageAdmission admission;
 
     private long before = Long.MAX_VALUE;
     private long upTo;
@@ -25,35 +26,49 @@ final class NewestParkedEventSearch {
     /** The event that was found, until its page is released. After a restart it counts as skipped. */
     private @Nullable Slot delivered;
 
-    NewestParkedEventSearch(Request request, Function<List<LogRecord>, List<Slot>> filter) {
+    NewestParkedEventSearch(Request request, PageAdmission admission) {
         this.request = request;
-        this.filter = filter;
+        this.admission = admission;
     }
 
-    /** Returns whether this search belongs to a request, and covers a version. */
-    boolean covers(Request other, long version) {
-        return request.equals(other) && version <= upTo;
-    }
-
-    /** Returns the version below which the next page starts. */
-    long before() {
-        return before;
-    }
-
-    /** Returns whether no event above a version is left to examine. */
-    boolean hasReached(long version) {
-        return before <= version + 1;
+    /** Returns whether this search belongs to a request, and covers an event. */
+    boolean covers(Request other, LogRecord record) {
+        return request.equals(other) && record.event().version() <= upTo;
     }
 
     /**
-     * Examines the next page, down to the applied version.
+     * Continues the search. Once it has ended, returns the newest event, which settles the first page.
      *
-     * @param page the events below {@link #before()}, newest first
-     * @param gate the entity's applied version
-     * @return the event to deliver, or null if the page has none
+     * @param older reads a page of the events below a version, newest first
      */
-    @Nullable
-    Slot examine(List<LogRecord> page, long gate) {
+    List<Slot> next(List<LogRecord> firstPage, long gate, LongFunction<List<LogRecord>> older) {
+        long lowest = Math.max(gate + 1, firstPage.get(0).event().version());
+        Slot newest = before <= lowest ? null : examine(older.apply(before), gate);
+        if (newest == null && before > lowest) {
+            return List.of();
+        }
+        // The newest event supersedes the unsettled ones, which are neither upcast nor filtered.
+        long found = newest == null ? 0 : newest.version();
+        var discarded = admission.discarded().among(firstPage, entity -> true);
+        List<Slot> page = new ArrayList<>();
+        for (LogRecord one : firstPage) {
+            long version = one.event().version();
+            if (version <= upTo && version != found) {
+                page.add(Slot.parked(one, discarded.getOrDefault(one.position(), disposition(version, gate)), null));
+            }
+        }
+        if (newest == null) {
+            return page;
+        }
+        page.forEach(newest::settles);
+        if (found > firstPage.get(firstPage.size() - 1).event().version()) {
+            newest.keepParked();
+        }
+        return List.of(newest);
+    }
+
+    /** Examines a page down to the applied version, and returns the event to deliver if the page has it. */
+    private @Nullable Slot examine(List<LogRecord> page, long gate) {
         if (page.isEmpty()) {
             before = 0;
         }
@@ -64,7 +79,7 @@ final class NewestParkedEventSearch {
             if (version <= gate) {
                 return null;
             }
-            List<Slot> passed = filter.apply(List.of(record));
+            List<Slot> passed = admission.filterParked(List.of(record));
             if (passed.isEmpty()) {
                 return null;
             }
@@ -78,9 +93,9 @@ final class NewestParkedEventSearch {
     }
 
     /** Returns the disposition of a covered event other than the one that is about to be delivered. */
-    Disposition disposition(long version, long gate) {
+    private Disposition disposition(long version, long gate) {
         Slot slot = delivered;
-        if (slot != null && version == slot.record().event().version() && slot.disposition() != Disposition.PENDING) {
+        if (slot != null && version == slot.version() && slot.disposition() != Disposition.PENDING) {
             return slot.disposition();
         }
         return version > gate && version >= before ? Disposition.FILTERED : Disposition.SKIPPED;

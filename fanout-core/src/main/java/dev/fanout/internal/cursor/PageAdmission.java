@@ -10,13 +10,11 @@ import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.internal.dispatch.Slot.Source;
 import dev.fanout.internal.dispatch.Window;
 import dev.fanout.internal.failure.RetryTracker;
-import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.runtime.DeferredEventException;
 import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.LogRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -70,24 +68,13 @@ record PageAdmission(
         if (chosen.isEmpty()) {
             return end;
         }
-        Set<Long> unfiltered = new HashSet<>();
-        if (filter.defersParked()) {
-            // The filter MUST NOT see parked events: they may be what makes it hang, and a record with a parked row
-            // ahead of the cursor has to be counted as parked.
-            gatesOf(chosen, Map.of()).forEach((entity, gate) -> {
-                if (gate.parked()) {
-                    unfiltered.add(entity);
-                }
-            });
-        }
-        Map<Long, Disposition> rejected = new HashMap<>();
-        for (LogRecord record : chosen) {
-            // The event of a parked entity is counted as parked here, and as discarded when it is released.
-            if (discarded.contains(record) && !cursor.gate(record.entityNo()).parked()) {
-                rejected.put(record.position(), Disposition.DISCARDED);
-            }
-        }
-        ChildFilterRunner.FilterResult result = filter.filter(chosen, rejected, unfiltered);
+        // The filter MUST NOT see parked events: they may be what makes it hang, and a record with a parked row
+        // ahead of the cursor has to be counted as parked.
+        Map<Long, Gate> parked = new HashMap<>(filter.defersParked() ? gatesOf(chosen, Map.of()) : Map.of());
+        parked.values().removeIf(gate -> !gate.parked());
+        // The event of a parked entity is counted as parked here, and as discarded when it is released.
+        var rejected = discarded.among(chosen, entity -> !cursor.gate(entity).parked());
+        ChildFilterRunner.FilterResult result = filter.filter(chosen, rejected, parked.keySet());
         List<LogRecord> examined = result.examined();
         DeferredEventException deferral = result.deferral();
         if (deferral != null && examined.isEmpty() && window.unsettled() == 0) {
@@ -123,10 +110,10 @@ record PageAdmission(
 
     /** Skips or chooses each unknown record while there is room, and returns the position after the last one. */
     private long choose(List<LogRecord> page, Mode mode, List<LogRecord> chosen) {
-        MemoryBudget budget = partition.memory();
+        int noisy = Math.max(1, partition.memory().maxBatchRecords() / NOISY_DIVISOR);
         double load = mode == Mode.FILL ? 1 : MAX_LOAD;
-        double records = load * budget.maxBatchRecords() - window.firstAttempts();
-        double bytes = load * budget.maxBatchBytes() - (double) window.firstAttemptBytes();
+        double records = window.freeRecords(load);
+        double bytes = window.freeBytes(load);
         boolean hasFailures = mode != Mode.RETRY && retryTracker.size() > 0;
         Map<Object, Integer> counts = new HashMap<>();
         for (LogRecord record : window.unknown(page)) {
@@ -137,13 +124,12 @@ record PageAdmission(
             }
             if (mode == Mode.NONE
                     || (hasFailures && retryTracker.attempts(entity) > 0)
-                    || window.redelivers(record)
+                    || record.event().version() <= window.redelivered(entity)
                     || (mode == Mode.OTHER_ENTITIES
                             && counts.merge(entity, 1, Integer::sum) + window.unsettled(entity) > ENOUGH_PER_ENTITY)) {
                 skipped.skipEntity(record);
             } else if (mode == Mode.QUIET_TENANTS
-                    && counts.merge(tenant, 1, Integer::sum) + window.firstAttempts(tenant)
-                            > Math.max(1, budget.maxBatchRecords() / NOISY_DIVISOR)) {
+                    && counts.merge(tenant, 1, Integer::sum) + window.firstAttempts(tenant) > noisy) {
                 skipped.skipTenant(record);
             } else if (!chosen.isEmpty() && (chosen.size() >= records || record.size() > bytes)) {
                 return record.position();
@@ -155,20 +141,38 @@ record PageAdmission(
         return page.get(page.size() - 1).position() + 1;
     }
 
+    /**
+     * Filters an entity's parked events, because the filter may be what failed, and it never saw the events that were parked
+     * behind the first. The result ends at an event for which the filter fails.
+     */
+    List<Slot> filterParked(List<LogRecord> events) {
+        var rejected = discarded.among(events, entity -> true);
+        ChildFilterRunner.FilterResult result = filter.filter(events, rejected, Set.of());
+        List<Slot> slots = slots(result, rejected, Source.PARKED);
+        if (result.deferral() != null && result.failures().isEmpty()) {
+            slots.add(Slot.parked(
+                    events.get(slots.size()),
+                    Disposition.PENDING,
+                    result.deferral().outcome()));
+        }
+        return slots;
+    }
+
     /** The filter has not seen the records that follow one for which it failed, so those are skipped. */
     private List<Slot> slots(ChildFilterRunner.FilterResult result, Map<Long, Disposition> rejected, Source source) {
         Map<Long, ChildFilterRunner.FilterFailure> failures = new HashMap<>();
         result.failures().forEach(failure -> failures.put(failure.record().entityNo(), failure));
         Slot.Page page = new Slot.Page();
         List<Slot> slots = new ArrayList<>(result.examined().size());
-        for (LogRecord record : result.examined()) {
+        for (int i = 0; i < result.examined().size(); i++) {
+            LogRecord record = result.examined().get(i);
             ChildFilterRunner.FilterFailure failure = failures.isEmpty() ? null : failures.get(record.entityNo());
-            if (failure == null || record.position() < failure.record().position()) {
+            if (failure == null || i < failure.index()) {
                 slots.add(new Slot(
                         record, page, source, rejected.getOrDefault(record.position(), Disposition.PENDING), null));
-            } else if (record.position() == failure.record().position()) {
+            } else if (i == failure.index()) {
                 slots.add(new Slot(record, page, source, Disposition.PENDING, failure.outcome()));
-            } else {
+            } else if (source != Source.PARKED) {
                 skipped.skipEntity(record);
             }
         }

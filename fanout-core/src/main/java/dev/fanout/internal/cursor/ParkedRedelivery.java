@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cursor;
 
-import dev.fanout.Outcome;
-import dev.fanout.internal.delivery.ChildFilterRunner;
 import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.Disposition;
 import dev.fanout.internal.delivery.OwnedPartition;
@@ -10,7 +8,6 @@ import dev.fanout.internal.delivery.TimeSlice;
 import dev.fanout.internal.dispatch.Dispatcher;
 import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.internal.dispatch.Window;
-import dev.fanout.internal.runtime.DeferredEventException;
 import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
@@ -18,7 +15,6 @@ import dev.fanout.spi.Parked;
 import dev.fanout.spi.Parked.Request;
 import dev.fanout.spi.Parked.Wish;
 import dev.fanout.spi.Store;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -49,8 +45,7 @@ final class ParkedRedelivery {
     private final CursorState cursor;
     private final Window window;
     private final Dispatcher dispatcher;
-    private final ChildFilterRunner filter;
-    private final DiscardedEvents discarded;
+    private final PageAdmission admission;
     private final Attachment attachment;
     private final Parked parked;
 
@@ -77,27 +72,26 @@ final class ParkedRedelivery {
             CursorState cursor,
             Window window,
             Dispatcher dispatcher,
-            ChildFilterRunner filter,
-            DiscardedEvents discarded) {
+            PageAdmission admission) {
         this.partition = partition;
         this.cursor = cursor;
         this.window = window;
         this.dispatcher = dispatcher;
-        this.filter = filter;
-        this.discarded = discarded;
+        this.admission = admission;
+
         this.attachment = partition.attachment();
         this.parked = partition.store().parked();
     }
 
     /** Records that the store may hold a new request. */
     void requestArrived() {
-        discarded.request();
+        admission.discarded().request();
         requested.set(true);
     }
 
     /** Answers the requests to give up single events. MUST precede every admission. */
     void answerDiscards() {
-        discarded.answer(() -> requested.set(true));
+        admission.discarded().answer(() -> requested.set(true));
     }
 
     void setSealedSet(int set) {
@@ -186,9 +180,9 @@ final class ParkedRedelivery {
     private void load(Execution execution, int bytes) {
         Request request = execution.request;
         long entity = request.entityNo();
-        int most = Math.max(FIRST_PAGE, partition.memory().maxBatchRecords() / 2 / executions.size());
-        int size =
-                Math.min(execution.pageSize, Math.min(most, partition.memory().maxBatchRecords()));
+        int batch = partition.memory().maxBatchRecords();
+        int most = Math.min(batch, Math.max(FIRST_PAGE, batch / 2 / executions.size()));
+        int size = Math.min(execution.pageSize, most);
         List<LogRecord> events = parked.events(attachment, entity, size, bytes);
         boolean isFirstPage = execution.pageSize == FIRST_PAGE;
         execution.pageSize = Math.max(FIRST_PAGE + 1, 2 * size);
@@ -204,84 +198,19 @@ final class ParkedRedelivery {
         if (request.wish() == Wish.DISCARD && events.get(0).event().version() <= request.upTo()) {
             slots = events.stream()
                     .filter(record -> record.event().version() <= request.upTo())
-                    .map(record -> slot(record, Disposition.DISCARDED, null))
+                    .map(record -> Slot.parked(record, Disposition.DISCARDED, null))
                     .toList();
         } else if (window.isLatestOnly()) {
-            slots = newest(execution, events, gate.version(), size, bytes);
-        } else {
-            slots = filter(events);
-        }
-        for (Slot slot : slots) {
-            long version = slot.record().event().version();
-            slot.setHistory(request, execution.attempts.getOrDefault(version, 0));
-        }
-        window.admit(slots, Map.of(entity, gate));
-    }
-
-    /**
-     * Parked events are filtered on redelivery because the filter may be what failed, and it never saw the events that were
-     * parked behind the first. The page ends at an event for which the filter fails.
-     */
-    private List<Slot> filter(List<LogRecord> events) {
-        Map<Long, Disposition> rejected = new HashMap<>();
-        events.stream()
-                .filter(discarded::contains)
-                .forEach(record -> rejected.put(record.position(), Disposition.DISCARDED));
-        ChildFilterRunner.FilterResult result = filter.filter(events, rejected, Set.of());
-        List<LogRecord> passed = result.examined();
-        DeferredEventException deferral = result.deferral();
-        Outcome failure = deferral == null ? null : deferral.outcome();
-        if (!result.failures().isEmpty()) {
-            passed = passed.subList(0, result.failures().get(0).index());
-            failure = result.failures().get(0).outcome();
-        }
-        List<Slot> slots = new ArrayList<>();
-        passed.forEach(
-                record -> slots.add(slot(record, rejected.getOrDefault(record.position(), Disposition.PENDING), null)));
-        if (failure != null) {
-            slots.add(slot(events.get(passed.size()), Disposition.PENDING, failure));
-        }
-        return slots;
-    }
-
-    /** Continues the search for the newest event. Once it has ended, returns that event, which settles the first page. */
-    private List<Slot> newest(Execution execution, List<LogRecord> firstPage, long gate, int size, int bytes) {
-        Request request = execution.request;
-        long oldest = firstPage.get(0).event().version();
-        NewestParkedEventSearch search = execution.search != null && execution.search.covers(request, oldest)
-                ? execution.search
-                : new NewestParkedEventSearch(request, this::filter);
-        execution.search = search;
-        long floor = Math.max(gate, oldest - 1);
-        Slot newest = search.hasReached(floor)
-                ? null
-                : search.examine(
-                        parked.eventsBefore(attachment, request.entityNo(), search.before(), size, bytes), gate);
-        if (newest == null && !search.hasReached(floor)) {
-            return List.of();
-        }
-        // The newest event supersedes the unsettled ones, which are neither upcast nor filtered.
-        long delivered = newest == null ? 0 : newest.record().event().version();
-        List<Slot> page = new ArrayList<>();
-        for (LogRecord record : firstPage) {
-            long version = record.event().version();
-            if (search.covers(request, version) && version != delivered) {
-                boolean isDiscarded = discarded.contains(record);
-                page.add(slot(record, isDiscarded ? Disposition.DISCARDED : search.disposition(version, gate), null));
+            if (execution.search == null || !execution.search.covers(request, events.get(0))) {
+                execution.search = new NewestParkedEventSearch(request, admission);
             }
+            slots = execution.search.next(
+                    events, gate.version(), before -> parked.eventsBefore(attachment, entity, before, size, bytes));
+        } else {
+            slots = admission.filterParked(events);
         }
-        if (newest == null) {
-            return page;
-        }
-        page.forEach(newest::settles);
-        if (delivered > firstPage.get(firstPage.size() - 1).event().version()) {
-            newest.keepParked();
-        }
-        return List.of(newest);
-    }
-
-    private static Slot slot(LogRecord record, Disposition disposition, @Nullable Outcome failure) {
-        return new Slot(record, new Slot.Page(), Slot.Source.PARKED, disposition, failure);
+        slots.forEach(slot -> slot.setHistory(request, execution.attempts.getOrDefault(slot.version(), 0)));
+        window.admit(slots, Map.of(entity, gate));
     }
 
     /** Forgets all requests, because the worker reloads its state. */

@@ -2,7 +2,6 @@
 package dev.fanout.internal.cursor;
 
 import dev.fanout.ChildSpec;
-import dev.fanout.Projection;
 import dev.fanout.Settings;
 import dev.fanout.internal.delivery.BatchDelivery;
 import dev.fanout.internal.delivery.ChildFilterRunner;
@@ -22,14 +21,13 @@ import dev.fanout.internal.failure.CallBudget;
 import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.failure.RetryTracker;
 import dev.fanout.internal.log.CursorStoreAccess;
+import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.PartitionReader;
-import dev.fanout.internal.log.PendingCacheInvalidation;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.WorkerHandle;
 import dev.fanout.internal.topology.DeliveryGaps;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
-import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.GateCommits;
 import java.time.Duration;
@@ -40,118 +38,78 @@ import java.util.Objects;
  *
  * @param <T> the transaction handle of the store
  */
-public final class PartitionDelivery<T> {
+public record PartitionDelivery<T>(
+        Lease lease,
+        Attachment attachment,
+        StreamPartition source,
+        CursorStoreAccess<T> store,
+        ChildRuntime<T> child,
+        CursorContext node) {
 
-    private final OwnedPartition partition;
-    private final CursorStoreAccess<T> store;
-    private final ChildRuntime<T> child;
-    private final CursorContext node;
-    private final CommitMode mode;
-    private final CursorState cursor;
-    private final PartitionReader log;
-    private final CursorReporter reporter;
-
-    public PartitionDelivery(
-            Lease lease,
-            Attachment attachment,
-            StreamPartition source,
-            CursorStoreAccess<T> store,
-            ChildRuntime<T> child,
-            CursorContext node) {
-        int number = source.partition();
-        Settings settings = node.settings();
-        this.partition = new OwnedPartition(
-                lease, attachment, number, store, node.leaseGuard(), node.platform(), settings, node.memoryBudget());
-        this.store = store;
-        this.child = child;
-        this.node = node;
-        this.mode = CommitMode.of(child, partition.extension(GateCommits.class) != null);
-        this.cursor = new CursorState(lease, attachment, number, store.cursors(), settings.slabRecords());
-        this.log = new PartitionReader(source, attachment, store, node.logCache());
-        this.reporter =
-                new CursorReporter(attachment, number, mode.callsProjection() ? child : null, node, cursor::position);
-    }
-
-    /** Creates the worker. Call this once. */
-    public CursorWorker createWorker(WorkerHandle handle) {
+    /** Creates the worker. A rebuild passes a cache and retry settings of its own. */
+    public CursorWorker createWorker(LogCache logCache, Settings settings, WorkerHandle handle) {
         ChildSpec<T> spec = child.spec();
-        Settings settings = node.settings();
-        String name = partition.attachment().child();
+        String name = attachment.child();
+        int number = source.partition();
+        var partition = new OwnedPartition(
+                lease, attachment, number, store, node.leaseGuard(), node.platform(), settings, node.memoryBudget());
+        var mode = CommitMode.of(child, partition.extension(GateCommits.class) != null);
+        var cursor = new CursorState(partition);
+        var log = new PartitionReader(source, attachment, store, logCache);
+        var timed = mode.callsProjection() ? child : null;
+        var reporter = new CursorReporter(attachment, number, timed, node, cursor::position);
+
         Duration timeout =
                 Objects.requireNonNullElse(spec.timeout(), child.periodicWork().callTimeout(settings));
-        ProjectionInvoker invoker = invoker(timeout);
+        String childWithGaps = DeliveryGaps.isMarked(attachment) ? attachment.declared() : null;
+        var invoker = new ProjectionInvoker(node.platform(), timeout, reporter, child.incarnation(), childWithGaps);
+        invoker.sendWhile(partition::isHeld, partition::mayCall);
 
         var backoff = new Backoff(node.platform(), settings.retryBackoff(), settings.retryBackoffCap());
         var tracker = new RetryTracker(child.childHealth(), settings, backoff, FailurePolicy.of(spec, settings));
         var retries = new PendingRetries(partition, tracker, backoff, reporter);
         var window = new Window(node.memoryBudget(), mode.target().threads(), spec.isLatestOnly());
         var crashGuard = new CrashGuard(partition, mode, window, timeout, node.runningSuspect());
-        Dispatcher dispatcher = dispatcher(window, tracker, crashGuard);
-        BatchDelivery delivery = delivery(invoker, dispatcher);
+        boolean startsSlowly = mode.callsProjection() && !child.periodicWork().limitsItsCalls();
+        var sizes = new CallSizePolicy(node.memoryBudget(), startsSlowly, partition.now());
+        var budget = new CallBudget(mode.target().threads(), settings, partition.now());
+        var dispatcher =
+                new Dispatcher(window, mode.target(), sizes, budget, tracker, node.platform(), crashGuard::isIsolated);
 
-        var invalidation = new PendingCacheInvalidation(node.logCache());
+        BatchDelivery delivery = delivery(partition, cursor, invoker, () -> {
+            dispatcher.conflicted();
+            reporter.conflicted();
+        });
         var scheduler = new CheckpointScheduler(name, node, handle::signal);
         var checkpointer = new CursorCheckpointer(
-                partition,
-                mode,
-                window,
-                cursor,
-                log,
-                scheduler,
-                reporter,
-                delivery::beforeCheckpoint,
-                invalidation::request);
+                partition, mode, window, cursor, log, scheduler, reporter, delivery::beforeCheckpoint);
 
         // Events from the log and parked events share these, so that an event meets the same rules on both paths.
         var tombstones = new ChildTombstoneRouter(partition, spec, cursor, child.upcasters());
         var discarded = new DiscardedEvents(partition, cursor, window, retries);
-        ChildFilterRunner filter = filter(invoker, tombstones);
+        ChildFilterRunner filter = filter(partition, invoker, tombstones);
         var admission = new PageAdmission(partition, window, cursor, filter, discarded, tracker, new SkippedRecords());
         var reader =
                 new WindowReader(partition, log, cursor, window, dispatcher, tracker, admission, checkpointer::flush);
-        var redelivery = new ParkedRedelivery(partition, cursor, window, dispatcher, filter, discarded);
+        var redelivery = new ParkedRedelivery(partition, cursor, window, dispatcher, admission);
 
         var pool = node.handlerTimes().poolLimiter().caller(name, handle::signal);
         var rates = spec.kind() == ChildSpec.Kind.QUEUE ? null : node.rateLimiter();
-        var limits = new CallLimits(partition, dispatcher, rates, pool, crashGuard, invalidation);
+        var limits = new CallLimits(partition, dispatcher, rates, pool, crashGuard, log);
         var executor = new CallExecutor(
-                partition, spec, delivery, invoker, dispatcher, checkpointer, crashGuard, pool, reporter);
+                partition, spec, mode, delivery, invoker, dispatcher, checkpointer, crashGuard, pool, reporter);
         var runner = new CallRunner(partition, mode, window, dispatcher, limits, executor, reader, scheduler, handle);
         var parking =
                 new EntityParking(partition, window, dispatcher, checkpointer, crashGuard, tracker.policy(), reporter);
         var failures =
                 new CursorFailures(window, dispatcher, retries, parking, reader, redelivery, tombstones, reporter);
         var loop = new DeliveryLoop(
-                window,
-                reader,
-                redelivery,
-                limits,
-                runner,
-                delivery,
-                failures,
-                retries,
-                checkpointer,
-                crashGuard,
-                invalidation);
+                window, reader, redelivery, limits, runner, delivery, failures, retries, checkpointer, crashGuard);
         return new CursorWorker(partition, node, handle, log, cursor, reporter, loop);
     }
 
-    private ProjectionInvoker invoker(Duration timeout) {
-        Attachment attachment = partition.attachment();
-        String childWithGaps = DeliveryGaps.isMarked(attachment) ? attachment.declared() : null;
-        var invoker = new ProjectionInvoker(node.platform(), timeout, reporter, child.incarnation(), childWithGaps);
-        invoker.sendWhile(partition::isHeld, partition::mayCall);
-        return invoker;
-    }
-
-    private Dispatcher dispatcher(Window window, RetryTracker tracker, CrashGuard crashGuard) {
-        boolean startsSlowly = mode.callsProjection() && !child.periodicWork().limitsItsCalls();
-        var sizes = new CallSizePolicy(node.memoryBudget(), startsSlowly, partition.now());
-        var budget = new CallBudget(mode.target().threads(), node.settings(), partition.now());
-        return new Dispatcher(window, mode.target(), sizes, budget, tracker, node.platform(), crashGuard::isIsolated);
-    }
-
-    private ChildFilterRunner filter(ProjectionInvoker invoker, ChildTombstoneRouter tombstones) {
+    private ChildFilterRunner filter(
+            OwnedPartition partition, ProjectionInvoker invoker, ChildTombstoneRouter tombstones) {
         return new ChildFilterRunner(
                 child.childFilter(),
                 child.pathFilter(),
@@ -164,25 +122,21 @@ public final class PartitionDelivery<T> {
                 partition.slice(TimeSlice.LENGTH));
     }
 
-    private BatchDelivery delivery(ProjectionInvoker invoker, Dispatcher dispatcher) {
-        if (!mode.callsProjection()) {
-            BatchDelivery.Factory queue = child.queueDeliveryFactory();
-            return queue == null ? BatchDelivery.forward() : queue.create(partition, child.childFilter(), cursor);
+    private BatchDelivery delivery(
+            OwnedPartition partition, CursorState cursor, ProjectionInvoker invoker, Runnable onConflict) {
+        var context = child.deliveryContext();
+        var transactional = child.intercepted().transactional();
+        if (transactional != null) {
+            // Transactions are limited per name. A new generation has its own, so it catches up while the child waits.
+            return new TransactionalDelivery<>(
+                    attachment.child(), transactional, invoker, store.cursors(), context, child.serial(), onConflict);
         }
-        Projection external = child.intercepted().projection();
+        var external = child.intercepted().projection();
         if (external != null) {
-            Store<T> whole = store.store();
-            var detector = whole == null ? null : new ForeignVersionDetector(whole, partition);
-            return new ExternalDelivery(external, invoker, child.deliveryContext(), detector);
+            var detector = store.store() == null ? null : new ForeignVersionDetector(store.store(), partition);
+            return new ExternalDelivery(external, invoker, context, detector);
         }
-        // Transactions are limited per name. A new generation has its own, so it catches up while the child's wait.
-        String name = partition.attachment().child();
-        var projection = Objects.requireNonNull(child.intercepted().transactional());
-        Runnable onConflict = () -> {
-            dispatcher.conflicted();
-            reporter.conflicted();
-        };
-        return new TransactionalDelivery<>(
-                name, projection, invoker, store.cursors(), child.deliveryContext(), child.serial(), onConflict);
+        BatchDelivery.Factory queue = child.queueDeliveryFactory();
+        return queue == null ? BatchDelivery.forward() : queue.create(partition, child.childFilter(), cursor);
     }
 }

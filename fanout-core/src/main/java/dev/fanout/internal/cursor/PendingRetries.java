@@ -48,7 +48,7 @@ final class PendingRetries {
      */
     OptionalInt countFailure(Slot culprit, Outcome failure, int ready, boolean sealed) {
         long now = partition.now();
-        int attempts = tracker.failed(culprit.record(), failure, now, culprit.page()::hasSucceeded);
+        int attempts = tracker.failed(culprit.record(), failure, now, culprit.pageSucceeded());
         // With little traffic, nothing else can succeed to rule out an outage. A rebuild cannot look ahead for other
         // entities. A new generation can wait, and must not go live by parking what an outage has rejected.
         int few = partition.attachment().isCopy() ? 1 : ChildHealth.MAX_POISON_ENTITIES;

@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cursor;
 
-import dev.fanout.Outcome;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.cluster.Resource;
-import dev.fanout.internal.failure.FailurePolicy;
+import dev.fanout.internal.delivery.OwnedPartition;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.CallWatchdog;
-import dev.fanout.internal.runtime.FailureText;
+import dev.fanout.internal.runtime.ForwardingWorker;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
-import dev.fanout.spi.Lease;
 import dev.fanout.spi.internal.PendingChanges;
 import dev.fanout.spi.internal.engine.PeriodicWork;
 import dev.fanout.spi.internal.engine.PeriodicWork.Batch;
@@ -28,21 +25,17 @@ import org.jspecify.annotations.Nullable;
  * intervals that double up to the poll interval. A writer that did not notify therefore waits about as long as it took to
  * commit, and never longer than the poll interval.
  */
-public final class PeriodicWorker implements Worker {
+public final class PeriodicWorker extends ForwardingWorker {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(PeriodicWorker.class);
     private static final long SHORTEST_PAUSE = Duration.ofMillis(2).toNanos();
     private static final long LONGEST_PAUSE = Duration.ofDays(1).toNanos();
 
-    private final Worker cursor;
-
     /** Null if a wrapper hides the store's extensions. Each poll then resolves a batch. */
     private final @Nullable PendingChanges changes;
 
     private final PeriodicWork work;
-    private final Lease lease;
-    private final Resource.PartitionResource<?> child;
-    private final CursorContext context;
+    private final OwnedPartition partition;
     private final Runnable signal;
     private final Backoff backoff;
     private final CursorReporter reporter;
@@ -54,24 +47,16 @@ public final class PeriodicWorker implements Worker {
     private long pause = LONGEST_PAUSE;
     private int failures;
 
-    public PeriodicWorker(
-            Worker cursor,
-            @Nullable PendingChanges changes,
-            PeriodicWork work,
-            Lease lease,
-            Resource.PartitionResource<?> child,
-            CursorContext context,
-            Runnable signal) {
-        this.cursor = cursor;
-        this.changes = changes;
+    PeriodicWorker(
+            Worker cursor, PeriodicWork work, OwnedPartition partition, CursorReporter reporter, Runnable signal) {
+        super(cursor);
+        this.changes = partition.extension(PendingChanges.class);
         this.work = work;
-        this.lease = lease;
-        this.child = child;
-        this.context = context;
+        this.partition = partition;
         this.signal = signal;
-        this.backoff = new Backoff(context.platform(), Duration.ofMillis(100), Duration.ofSeconds(5));
-        this.reporter = new CursorReporter(child.attachment(), child.partition().partition(), null, context, () -> 0);
-        this.dueAt = now();
+        this.backoff = new Backoff(partition.platform(), Duration.ofMillis(100), Duration.ofSeconds(5));
+        this.reporter = reporter;
+        this.dueAt = partition.now();
         this.stepDueAt = dueAt;
         this.busyUntil = dueAt;
     }
@@ -97,24 +82,24 @@ public final class PeriodicWorker implements Worker {
         if (topic == null || !holdsLease()) {
             return deliverAndStep();
         }
-        boolean due = now() - dueAt >= 0 || (failures == 0 && expected.get());
+        boolean due = partition.now() - dueAt >= 0 || (failures == 0 && expected.get());
         if (due) {
             poll(topic);
         }
         NextStep next = deliverAndStep();
-        return next.orSooner(new NextStep(Math.max(0, dueAt - now()), !due || failures > 0));
+        return next.orSooner(new NextStep(Math.max(0, dueAt - partition.now()), !due || failures > 0));
     }
 
     private NextStep deliverAndStep() throws Exception {
-        NextStep next = cursor.step();
+        NextStep next = delivery.step();
         if (!holdsLease()) {
             return next;
         }
-        if (now() - stepDueAt >= 0) {
+        if (partition.now() - stepDueAt >= 0) {
             long delay = call(work::step).toNanos();
-            stepDueAt = now() + delay;
+            stepDueAt = partition.now() + delay;
         }
-        return next.orSooner(new NextStep(Math.max(0, stepDueAt - now()), true));
+        return next.orSooner(new NextStep(Math.max(0, stepDueAt - partition.now()), true));
     }
 
     private void poll(String topic) {
@@ -123,7 +108,7 @@ public final class PeriodicWorker implements Worker {
         if (!announced && !(probe(topic) && holdsLease())) {
             return;
         }
-        boolean busy = now() - busyUntil < 0;
+        boolean busy = partition.now() - busyUntil < 0;
         Batch batch;
         try {
             batch = call(() -> work.resolve(busy));
@@ -134,9 +119,9 @@ public final class PeriodicWorker implements Worker {
         failures = 0;
         schedule(busy || (!announced && batch != Batch.EMPTY) ? SHORTEST_PAUSE : 2 * pause);
         if (batch != Batch.EMPTY) {
-            busyUntil = now() + SHORTEST_PAUSE;
+            busyUntil = partition.now() + SHORTEST_PAUSE;
             if (busy || batch == Batch.FULL) {
-                dueAt = now();
+                dueAt = partition.now();
             }
         }
     }
@@ -159,59 +144,29 @@ public final class PeriodicWorker implements Worker {
 
     private <R> R call(Supplier<R> action) {
         try (CallWatchdog watchdog =
-                new CallWatchdog(context.platform(), work.callTimeout(context.settings()), reporter)) {
-            watchdog.begin();
-            try {
-                R result = action.get();
-                watchdog.end();
-                return result;
-            } catch (Throwable failure) {
-                if (watchdog.end()) {
-                    throw watchdog.timeoutException(failure);
-                }
-                throw failure;
-            }
+                new CallWatchdog(partition.platform(), work.callTimeout(partition.settings()), reporter)) {
+            return watchdog.call(null, action::get);
         }
     }
 
     private boolean holdsLease() {
-        return context.leaseGuard().holds(lease);
+        return partition.isHeld();
     }
 
     private void schedule(long nanos) {
         pause = Math.min(
                 Math.min(nanos, LONGEST_PAUSE),
-                NextStep.after(context.settings().pollInterval()).nanos());
-        dueAt = now() + pause;
+                NextStep.after(partition.settings().pollInterval()).nanos());
+        dueAt = partition.now() + pause;
     }
 
     private void backOff(Throwable failure) {
-        String name = child.attachment().child();
+        String name = partition.attachment().child();
         if (++failures == 1) {
             LOG.warn("child={} cannot resolve changes, and keeps trying", name, failure);
         }
         Duration delay = backoff.delay(failures);
-        dueAt = now() + delay.toNanos();
-        reporter.store(FailureText.full(failure), FailurePolicy.kindOf(Outcome.failed(failure)), null);
-        context.listener().failed(name, child.partition().partition(), failures, failure, delay);
-    }
-
-    private long now() {
-        return context.platform().nanoTime();
-    }
-
-    @Override
-    public Duration pause(Duration standard) {
-        return cursor.pause(standard);
-    }
-
-    @Override
-    public void finish() {
-        cursor.finish();
-    }
-
-    @Override
-    public String name() {
-        return cursor.name();
+        dueAt = partition.now() + delay.toNanos();
+        reporter.periodicWorkFailed(failure, failures, delay);
     }
 }

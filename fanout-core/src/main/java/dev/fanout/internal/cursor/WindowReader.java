@@ -165,12 +165,8 @@ final class WindowReader {
             return advanced ? NextStep.NOW : NextStep.idleFor(Duration.ofNanos(pausedUntil - begun));
         }
         advanced |= catchUp();
-        NextStep next;
-        if (!partition.readsHistory() || wasDrained) {
-            next = readFront();
-        } else {
-            next = isDrained() ? NextStep.NOW : NextStep.ON_SIGNAL;
-        }
+        boolean mayRead = !partition.readsHistory() || wasDrained;
+        NextStep next = mayRead ? readFront() : isDrained() ? NextStep.NOW : NextStep.ON_SIGNAL;
         long now = partition.now();
         pausedUntil = isFull ? now + PAUSE_FACTOR * (now - begun) : now;
         return advanced ? NextStep.NOW : next;
@@ -233,7 +229,7 @@ final class WindowReader {
         if (entity == null) {
             return mode != Mode.QUIET_TENANTS || window.firstAttempts(range.tenant()) == 0;
         }
-        return window.unsettled(entity) == 0 && !window.isRedelivering(entity) && retryTracker.attempts(entity) == 0;
+        return window.unsettled(entity) == 0 && window.redelivered(entity) == 0 && retryTracker.attempts(entity) == 0;
     }
 
     /** Reads a page from the start of the first range, up to a position. Returns whether anything has changed. */
@@ -284,8 +280,8 @@ final class WindowReader {
         int limit = pageSizer.records();
         int bytes = pageSizer.bytes();
         if (mode == Mode.FILL) {
-            limit = Math.max(1, Math.min(limit, partition.memory().maxBatchRecords() - window.firstAttempts()));
-            bytes = (int) Math.max(1, Math.min(bytes, partition.memory().maxBatchBytes() - window.firstAttemptBytes()));
+            limit = (int) Math.max(1, Math.min(limit, window.freeRecords(1)));
+            bytes = (int) Math.max(1, Math.min(bytes, window.freeBytes(1)));
         }
         Log.Slab read = log.read(front, limit, bytes);
         List<LogRecord> page = read.records();
@@ -297,21 +293,21 @@ final class WindowReader {
                 return NextStep.after(length);
             }
             long readable = log.firstReadable(front);
-            return readable > front && (passGap(readable) || isOvertaken()) ? NextStep.NOW : NextStep.ON_SIGNAL;
+            return readable > front && (passGap(readable) || cursor.position() > front)
+                    ? NextStep.NOW
+                    : NextStep.ON_SIGNAL;
         }
-        if (window.unsettled() == 0 && tryLinger(page.size(), limit)) {
-            return NextStep.after(partition.settings().linger());
+        if (window.unsettled() == 0) {
+            // A small page may grow first, but only after a full page, and never twice in a row.
+            lingered = lastWasFull && !lingered && page.size() < limit / 4;
+            if (lingered) {
+                return NextStep.after(partition.settings().linger());
+            }
         }
         if (page.get(0).position() > front && !passGap(page.get(0).position())) {
-            return isOvertaken() ? NextStep.NOW : NextStep.ON_SIGNAL;
+            return cursor.position() > front ? NextStep.NOW : NextStep.ON_SIGNAL;
         }
         return admitAtFront(page, mode, page.size() >= limit) ? NextStep.NOW : NextStep.ON_SIGNAL;
-    }
-
-    /** Lets a page of less than a quarter grow. That only follows a full page, and never happens twice in a row. */
-    private boolean tryLinger(int found, int limit) {
-        lingered = lastWasFull && !lingered && found < limit / 4;
-        return lingered;
     }
 
     private boolean admitAtFront(List<LogRecord> page, Mode mode, boolean isFullPage) {
@@ -366,8 +362,8 @@ final class WindowReader {
         return true;
     }
 
-    private boolean isOvertaken() {
-        return cursor.position() > front;
+    boolean isInvalid() {
+        return log.isInvalid();
     }
 
     /** Drops an entity's waiting events from the window, until it can run again. */
@@ -385,10 +381,9 @@ final class WindowReader {
 
     /** Forgets everything that was read, because the worker reloads its state. No call may be running. */
     void reset() {
+        log.reset();
         retryTracker.clear();
-        admission.filter().reset();
         window.clear();
-        log.forgetBefore(Long.MAX_VALUE);
         unload();
     }
 

@@ -82,7 +82,7 @@ public record ChildFilterRunner(
      * @param deferred the entities whose records to skip
      */
     public FilterResult filter(List<LogRecord> records, Map<Long, Disposition> settled, Set<Long> deferred) {
-        TimeSlice time = slice.next(TimeSlice.LENGTH);
+        TimeSlice time = slice.next();
         if (childFilter.acceptsAll() && records.stream().noneMatch(this::needsExamination)) {
             return new FilterResult(records, List.of(), null);
         }
@@ -102,18 +102,12 @@ public record ChildFilterRunner(
                 if (!mayExamine(record, time)) {
                     return new FilterResult(examined.subList(0, i), failures, null);
                 }
-                boolean rejected = false;
+                LogRecord accepted;
                 try {
                     ChildFilter filter = isLeftByRebuild(record) ? pathFilter.get() : childFilter;
-                    LogRecord accepted = bypassesFilter(record, filter) ? record : accept(record, filter, callWatchdog);
-                    if (accepted == null) {
-                        rejected = true;
-                    } else {
-                        examined.set(i, accepted);
-                        if (tombstoneRouter != null) {
-                            tombstoneRouter.accepted(accepted);
-                        }
-                    }
+                    boolean bypasses = record.event().erased()
+                            && (tombstoneRouter == null || tombstoneRouter.bypassesFilter(record, filter));
+                    accepted = bypasses ? record : accept(record, filter, callWatchdog);
                 } catch (UnknownRevisionException unknown) {
                     return new FilterResult(examined.subList(0, i), failures, unknown);
                 } catch (Throwable failure) {
@@ -122,28 +116,25 @@ public record ChildFilterRunner(
                     if (failure instanceof HandlerTimeoutException) {
                         return new FilterResult(examined.subList(0, i + 1), failures, null);
                     }
+                    continue;
                 }
-                // MUST stay outside the try block: a failure of the store is no failure of the event.
-                if (rejected) {
+                if (accepted == null) {
+                    // MUST stay outside the try block: a failure of the store is no failure of the event.
                     check = check == null ? rejectionGuard.begin() : check;
                     if (!mayPass(record.event(), check)) {
-                        return new FilterResult(
-                                examined.subList(0, i),
-                                failures,
-                                new DeferredEventException("the filter of another release accepts the event"));
+                        var deferral = new DeferredEventException("the filter of another release accepts the event");
+                        return new FilterResult(examined.subList(0, i), failures, deferral);
                     }
                     settled.put(record.position(), Disposition.FILTERED);
+                } else {
+                    examined.set(i, accepted);
+                    if (tombstoneRouter != null) {
+                        tombstoneRouter.accepted(accepted);
+                    }
                 }
             }
         }
         return new FilterResult(examined, failures, null);
-    }
-
-    /** Forgets what depends on log positions, because the cursor is reloaded. */
-    public void reset() {
-        if (tombstoneRouter != null) {
-            tombstoneRouter.reset();
-        }
     }
 
     private boolean mayExamine(LogRecord record, TimeSlice time) {
@@ -153,10 +144,6 @@ public record ChildFilterRunner(
         boolean allowed = time.mayContinue();
         time.startClock();
         return allowed;
-    }
-
-    private boolean bypassesFilter(LogRecord record, ChildFilter filter) {
-        return record.event().erased() && (tombstoneRouter == null || tombstoneRouter.bypassesFilter(record, filter));
     }
 
     private boolean mayPass(Event rejected, RejectionGuard.Check check) {

@@ -8,6 +8,7 @@ import dev.fanout.internal.topology.DeclaredFilter;
 import dev.fanout.internal.topology.ErasedTypeMatcher;
 import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Cursors.Aside;
+import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Store;
@@ -45,7 +46,7 @@ public final class ChildTombstoneRouter {
 
     private final Map<Long, Long> declined = new HashMap<>();
     private Map<Long, OfChild> evidence = Map.of();
-    private Set<Long> gated = Set.of();
+    private Map<Long, Gate> gates = Map.of();
     private boolean hasAccepted;
 
     /**
@@ -88,10 +89,7 @@ public final class ChildTombstoneRouter {
         }
         evidence = partition.store().erasureEvidence().ofChild(partition.attachment(), erased);
         // The cached gates include a checkpoint that is not written yet.
-        gated = cursorState.gates(erased).entrySet().stream()
-                .filter(entry -> entry.getValue().version() > 0)
-                .map(Map.Entry::getKey)
-                .collect(Collectors.toSet());
+        gates = cursorState.gates(erased);
         boolean readsLog = isExternal && !partition.readsHistory();
         Store<?> store = partition.store().store();
         if (readsLog && !hasUntrackedDeliveries && store != null) {
@@ -107,7 +105,8 @@ public final class ChildTombstoneRouter {
     boolean bypassesFilter(LogRecord tombstone, ChildFilter filter) {
         long entity = tombstone.entityNo();
         OfChild known = evidence.get(entity);
-        if (known == null || known.received() || gated.contains(entity) || accepted.containsKey(entity)) {
+        boolean isGated = gates.getOrDefault(entity, Gate.OPEN).version() > 0;
+        if (known == null || known.received() || isGated || accepted.containsKey(entity)) {
             declinable.remove(entity);
             return true;
         }
@@ -168,7 +167,7 @@ public final class ChildTombstoneRouter {
     }
 
     /** Call when the cursor is reloaded. It may move back, and positions may then hold other records. */
-    void reset() {
+    public void reset() {
         hasUntrackedDeliveries |= hasAccepted;
         trackedSince = partition.now();
         declinable.clear();

@@ -14,7 +14,6 @@ import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.Cursors.Parking;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Lease;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.internal.GateCommits;
 import java.util.Collection;
@@ -22,14 +21,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Caches what the owner of a partition wrote under its lease: the cursor and the gates. */
 public final class CursorState {
 
-    private final Lease lease;
+    private final OwnedPartition owned;
     private final Attachment attachment;
-    private final int partition;
     private final Cursors<?> cursors;
     private final GateCache gates;
 
@@ -37,19 +36,18 @@ public final class CursorState {
     private volatile @Nullable Cursor at;
     private volatile long position;
 
-    public CursorState(Lease lease, Attachment attachment, int partition, Cursors<?> cursors, int batchSize) {
-        this.lease = lease;
-        this.attachment = attachment;
-        this.partition = partition;
-        this.cursors = cursors;
-        this.gates = new GateCache(batchSize, () -> cursors.gateBound(attachment));
+    public CursorState(OwnedPartition owned) {
+        this.owned = owned;
+        this.attachment = owned.attachment();
+        this.cursors = owned.store().cursors();
+        this.gates = new GateCache(owned.settings().slabRecords(), () -> cursors.gateBound(attachment));
     }
 
     /** Returns the cursor, loading it if necessary. */
     public Cursor cursor() {
         Cursor known = at;
         if (known == null) {
-            known = cursors.cursor(attachment, partition);
+            known = cursors.cursor(attachment, partition());
             at = known;
             position = known.position();
         }
@@ -57,7 +55,7 @@ public final class CursorState {
     }
 
     public int partition() {
-        return partition;
+        return owned.number();
     }
 
     /** Returns the last known position. Any thread may call this. */
@@ -71,18 +69,11 @@ public final class CursorState {
     }
 
     /**
-     * Builds a checkpoint that starts at the current cursor. The cursor must already be loaded: a transactional delivery
-     * calls this while it holds a connection, and the pool may never supply another.
-     *
-     * @param to the new position
-     * @param counts the counts to add
-     * @param newer the new highest applied version of each entity
-     * @param replaced the stored versions that those replace
-     * @param last the record that the store must find in the log
+     * Builds a write from the current cursor to another. The cursor must already be loaded: a transactional delivery calls
+     * this while it holds a connection, and the pool may never supply another. {@link Advance} describes the parameters.
      */
-    public Advance checkpoint(
-            long to,
-            Counts counts,
+    public Advance advance(
+            UnaryOperator<Cursor> to,
             Map<Long, Long> newer,
             Map<Long, Long> replaced,
             Parking parking,
@@ -90,17 +81,16 @@ public final class CursorState {
             Optional<LogRecord> last) {
         Cursor from = cursor();
         return new Advance(
-                lease, attachment, partition, from, from.next(to, counts), newer, replaced, parking, forwarded, last);
-    }
-
-    /** Builds a {@linkplain GateCommits gate commit} up to a record, if any. Thread-safe while the cursor is loaded. */
-    public Advance gateCommit(@Nullable LogRecord newest, long gateBefore, Optional<LogRecord> last) {
-        Map<Long, Long> newer = newest == null
-                ? Map.of()
-                : Map.of(newest.entityNo(), newest.event().version());
-        Map<Long, Long> replaced = newest == null ? Map.of() : Map.of(newest.entityNo(), gateBefore);
-        Cursor from = cursor();
-        return new Advance(lease, attachment, partition, from, from, newer, replaced, Parking.NONE, List.of(), last);
+                owned.lease(),
+                attachment,
+                partition(),
+                from,
+                to.apply(from),
+                newer,
+                replaced,
+                parking,
+                forwarded,
+                last);
     }
 
     /** Returns a counter that {@link #invalidate} increments, so that dependent caches can invalidate themselves. */
@@ -110,8 +100,8 @@ public final class CursorState {
 
     /** Builds a checkpoint that does not move the cursor, to fence other writes. */
     public Advance emptyCheckpoint() {
-        return checkpoint(
-                cursor().position(), Counts.NONE, Map.of(), Map.of(), Parking.NONE, List.of(), Optional.empty());
+        UnaryOperator<Cursor> inPlace = from -> from.next(from.position(), Counts.NONE);
+        return advance(inPlace, Map.of(), Map.of(), Parking.NONE, List.of(), Optional.empty());
     }
 
     /** Writes a checkpoint and updates the cached state. */
@@ -145,10 +135,10 @@ public final class CursorState {
         at = checkpoint.to();
         position = checkpoint.to().position();
         gates.applied(applied);
-        gates.evict(
-                checkpoint.parking().blocked().stream().map(Blocked::entityNo).toList());
-        gates.evict(checkpoint.parking().parked().stream().map(Aside::entityNo).toList());
-        gates.evict(checkpoint.parking().freed().stream().map(Freed::entityNo).toList());
+        Parking parking = checkpoint.parking();
+        gates.evict(parking.blocked().stream().map(Blocked::entityNo).toList());
+        gates.evict(parking.parked().stream().map(Aside::entityNo).toList());
+        gates.evict(parking.freed().stream().map(Freed::entityNo).toList());
     }
 
     /** Trims the gate cache after a step, given the number of cursors that share the node's memory. */
@@ -159,7 +149,7 @@ public final class CursorState {
     /** Reloads the cursor and drops the cached gates. Returns whether the stored cursor equals the cached one. */
     public boolean reloadAndCompare() {
         Cursor cached = at;
-        Cursor stored = cursors.cursor(attachment, partition);
+        Cursor stored = cursors.cursor(attachment, partition());
         gates.clear();
         // A running call MUST keep the old checkpoint, so that the store refuses its commit.
         at = cached == null ? stored : cached;

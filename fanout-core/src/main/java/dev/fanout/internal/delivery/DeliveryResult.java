@@ -23,12 +23,9 @@ public record DeliveryResult(List<Outcome> outcomes, boolean failedAsWhole) {
         List<Outcome> outcomes = returned == null ? List.of() : returned;
         for (int i = 0; i < events.size(); i++) {
             Outcome outcome = i < outcomes.size() ? outcomes.get(i) : null;
-            if (outcome == null) {
-                return new DeliveryResult(
-                        with(outcomes.subList(0, i), missingOutcome(events.get(i), outcomes.size())), false);
-            }
-            if (!outcome.acknowledged()) {
-                return new DeliveryResult(List.copyOf(outcomes.subList(0, i + 1)), false);
+            if (outcome == null || !outcome.acknowledged()) {
+                Outcome failure = outcome == null ? missingOutcome(events.get(i), outcomes.size()) : outcome;
+                return new DeliveryResult(with(outcomes.subList(0, i), failure), false);
             }
         }
         return new DeliveryResult(List.copyOf(outcomes.subList(0, events.size())), false);

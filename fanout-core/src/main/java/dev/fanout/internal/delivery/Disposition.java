@@ -17,14 +17,10 @@ public enum Disposition {
 
     /** Returns the counts for one record with this disposition. */
     public Counts asCounts() {
-        return switch (this) {
-            case PENDING -> Counts.NONE;
-            case APPLIED -> new Counts(1, 0, 0, 0, 0, 0, 0);
-            case GATED -> new Counts(0, 1, 0, 0, 0, 0, 0);
-            case SKIPPED -> new Counts(0, 0, 1, 0, 0, 0, 0);
-            case FILTERED -> new Counts(0, 0, 0, 1, 0, 0, 0);
-            case PARKED -> new Counts(0, 0, 0, 0, 1, 0, 0);
-            case DISCARDED -> new Counts(0, 0, 0, 0, 0, 1, 0);
-        };
+        return new Counts(is(APPLIED), is(GATED), is(SKIPPED), is(FILTERED), is(PARKED), is(DISCARDED), 0);
+    }
+
+    private int is(Disposition other) {
+        return this == other ? 1 : 0;
     }
 }

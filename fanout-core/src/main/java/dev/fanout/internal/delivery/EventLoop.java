@@ -107,9 +107,8 @@ final class EventLoop {
                 mdc.restore();
             }
             List<Event> single = List.of(event);
-            outcome = DeliveryResult.of(single, projection.apply(single))
-                    .outcomes()
-                    .get(0);
+            DeliveryResult result = DeliveryResult.of(single, projection.apply(single));
+            outcome = result.outcomes().get(0);
         } catch (Throwable failure) {
             boolean interrupted = watchdog.end();
             outcomes.add(Outcome.failed(interrupted ? watchdog.timeoutException(failure) : failure));
@@ -123,10 +122,9 @@ final class EventLoop {
     }
 
     private void closeContext() throws Exception {
-        AutoCloseable open = opened;
-        if (open != null) {
+        if (opened != null) {
             watchdog.begin();
-            ContextCalls.callAndClose(open, () -> true);
+            ContextCalls.callAndClose(opened, () -> true);
             watchdog.endUntimed();
         }
     }

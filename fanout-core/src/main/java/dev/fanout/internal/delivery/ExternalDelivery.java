@@ -32,12 +32,12 @@ public record ExternalDelivery(
             return DeliveryResult.NOT_CALLED;
         }
         ForeignVersionDetector.Conflicts found = detector == null ? null : detector.begin(batch.records());
-        Scope scope = new Scope(batch.attempts(), found == null ? (event, stored) -> {} : found);
+        Scope scope = new Scope(batch.attempts(), found == null ? (event, stored) -> {} : found::add);
         DeliveryResult result = batch.isPerEvent()
                 ? new EventLoop(invoker, projection::apply, context, batch).run(scope)
                 : invoker.call(batch.events(), this::applyInContext, scope, batch.clock());
-        if (found != null) {
-            found.end();
+        if (detector != null && found != null) {
+            detector.end(found);
         }
         return result;
     }

@@ -13,7 +13,6 @@ import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.AuditRecords;
 import dev.fanout.spi.internal.IncompleteRebuilds;
 import dev.fanout.spi.internal.ProblemKind;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -25,7 +24,6 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.ObjLongConsumer;
 
 /**
  * Reports an external store that holds versions from another database. It examines the version conflicts of each batch
@@ -39,10 +37,9 @@ import java.util.function.ObjLongConsumer;
  */
 public final class ForeignVersionDetector {
 
-    private static final Duration UNTIL_RESOLVED = Duration.ofDays(36_500);
     private static final Set<String> EXTERNAL_KINDS = Set.of(Kind.PLAIN.name(), Kind.SELF_GATED.name());
 
-    private record Conflict(Event event, long stored) {
+    record Conflict(Event event, long stored) {
 
         boolean isSameVersion() {
             return stored == event.gateVersion();
@@ -81,38 +78,29 @@ public final class ForeignVersionDetector {
     }
 
     /** Collects the version conflicts of one call, on its thread. */
-    final class Conflicts implements ObjLongConsumer<Event> {
-        private final List<LogRecord> records;
-        private final Instant newestBefore;
-        private final List<Conflict> received = new ArrayList<>();
+    record Conflicts(List<LogRecord> records, Instant newestBefore, List<Conflict> received) {
 
-        private Conflicts(List<LogRecord> records, Instant newestBefore) {
-            this.records = records;
-            this.newestBefore = newestBefore;
-        }
-
-        @Override
-        public void accept(Event event, long stored) {
+        void add(Event event, long stored) {
             received.add(new Conflict(event, stored));
-        }
-
-        void end() {
-            // A former owner conflicts with its successor's writes, and could report a store that was reset since.
-            if (!received.isEmpty() && partition.isHeld()) {
-                ended.add(this);
-            }
         }
     }
 
     /** Records the start of a call. Thread-safe. */
     synchronized Conflicts begin(List<LogRecord> records) {
-        Conflicts conflicts = new Conflicts(records, newestDelivered);
+        Conflicts conflicts = new Conflicts(records, newestDelivered, new ArrayList<>());
         for (LogRecord record : records) {
             if (record.event().occurredAt().isAfter(newestDelivered)) {
                 newestDelivered = record.event().occurredAt();
             }
         }
         return conflicts;
+    }
+
+    void end(Conflicts call) {
+        // A former owner conflicts with its successor's writes, and could report a store that was reset since.
+        if (!call.received.isEmpty() && partition.isHeld()) {
+            ended.add(call);
+        }
     }
 
     /** Examines the conflicts of the calls that have ended, and reports a foreign version. */
@@ -193,13 +181,10 @@ public final class ForeignVersionDetector {
             newToWorker.removeIf(conflict -> !conflict.event().occurredAt().isAfter(start)
                     || conflict.event().occurredAt().isAfter(now));
         }
-        if (newToWorker.isEmpty()) {
-            return Optional.empty();
-        }
         return newToWorker.stream()
                 .filter(Conflict::isSameVersion)
                 .findFirst()
-                .or(() -> mayShareStore() ? Optional.empty() : Optional.of(newToWorker.get(0)));
+                .or(() -> newToWorker.stream().findFirst().filter(first -> !mayShareStore()));
     }
 
     /** A crash can undo a publication that an old partition has delivered. A new partition then receives the event. */
@@ -231,6 +216,7 @@ public final class ForeignVersionDetector {
                 + (conflict.isSameVersion() ? "that version with other content" : conflict.stored());
         String remedy = "Check that no other database or child feeds this store, then run `fanout rebuild " + child
                 + "`. If the child was removed, run `fanout resolve foreign_version " + subject + "`.";
-        store.distances().report(ProblemKind.FOREIGN_VERSION.problem(subject, cause, remedy), UNTIL_RESOLVED);
+        store.distances()
+                .report(ProblemKind.FOREIGN_VERSION.problem(subject, cause, remedy), ProblemKind.UNTIL_RESOLVED);
     }
 }

@@ -38,18 +38,7 @@ final class GateCache {
     private @Nullable Long storedBound;
     private long highestEvicted = Long.MIN_VALUE;
 
-    private final Map<Long, Gate> gates = new LinkedHashMap<>(1_024, 0.75f, true) {
-        private static final long serialVersionUID = 1L;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<Long, Gate> eldest) {
-            boolean full = size() > capacity;
-            if (full) {
-                noteEviction(eldest.getKey());
-            }
-            return full;
-        }
-    };
+    private final Map<Long, Gate> gates = new LinkedHashMap<>(1_024, 0.75f, true);
 
     /**
      * Creates an empty cache that fits two batches.
@@ -88,6 +77,7 @@ final class GateCache {
                 gates.put(entity, gate);
                 known.put(entity, gate);
             }
+            evictDownTo(capacity);
         }
         return known;
     }
@@ -100,27 +90,27 @@ final class GateCache {
         return Math.max(storedBound, highestEvicted);
     }
 
-    private void noteEviction(long entity) {
-        highestEvicted = Math.max(highestEvicted, entity);
-    }
-
     /** Caches versions that were just written. None of these entities is parked. */
     void applied(Map<Long, Long> newer) {
         newer.forEach((entity, version) -> gates.put(entity, new Gate(version, false)));
+        evictDownTo(capacity);
     }
 
     /** Evicts entities that were parked or released. */
     void evict(Collection<Long> entities) {
         entities.forEach(gates::remove);
-        entities.forEach(this::noteEviction);
+        entities.forEach(entity -> highestEvicted = Math.max(highestEvicted, entity));
     }
 
     /** Trims the cache to this cursor's share of the node's memory. */
     void trim(int cursors) {
-        long share = Math.max(MIN_RETAINED, ENTRIES_PER_NODE / Math.max(1, cursors));
+        evictDownTo(Math.max(MIN_RETAINED, ENTRIES_PER_NODE / Math.max(1, cursors)));
+    }
+
+    private void evictDownTo(long size) {
         Iterator<Long> oldest = gates.keySet().iterator();
-        for (long tooMany = gates.size() - share; tooMany > 0; tooMany--) {
-            noteEviction(oldest.next());
+        for (long tooMany = gates.size() - size; tooMany > 0; tooMany--) {
+            highestEvicted = Math.max(highestEvicted, oldest.next());
             oldest.remove();
         }
     }

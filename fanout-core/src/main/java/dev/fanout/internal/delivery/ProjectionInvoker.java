@@ -77,17 +77,11 @@ public final class ProjectionInvoker {
         try (CallWatchdog callWatchdog = callWatchdog(clock)) {
             callWatchdog.begin(events.size() == 1 ? events.get(0) : null);
             try {
-                DeliveryResult deliveryResult =
-                        apply(events.stream().map(this::delivered).toList(), projection, scope);
-                if (!callWatchdog.end()) {
-                    return deliveryResult;
+                var result = apply(events.stream().map(this::delivered).toList(), projection, scope);
+                if (callWatchdog.end() && result.failure() != null) {
+                    return result.withCause(callWatchdog.timeoutException(null));
                 }
-                if (deliveryResult.failure() != null) {
-                    return deliveryResult.withCause(callWatchdog.timeoutException(null));
-                }
-                return callWatchdog.gaveUp()
-                        ? DeliveryResult.failed(callWatchdog.timeoutException(null))
-                        : deliveryResult;
+                return callWatchdog.gaveUp() ? DeliveryResult.failed(callWatchdog.timeoutException(null)) : result;
             } catch (Throwable failure) {
                 return DeliveryResult.failed(callWatchdog.end() ? callWatchdog.timeoutException(failure) : failure);
             }
@@ -102,7 +96,15 @@ public final class ProjectionInvoker {
             List<Event> run = events.subList(outcomes.size(), events.size()).stream()
                     .takeWhile(event -> event.replayed() == replayed)
                     .toList();
-            DeliveryResult result = DeliveryResult.of(run, applyTracked(run, replayed, projection, scope));
+            ReadTrackingList tracked = new ReadTrackingList(run);
+            List<Outcome> returned = inScope(replayed, tracked::furthestRead, scope, () -> projection.apply(tracked));
+            if (returned != null) {
+                eventsPassed.addAndGet(Math.min(0, Math.max(returned.size(), tracked.readUpTo()) - run.size()));
+                if (CallThread.hasNoticed() && !tracked.reportsInterrupt(returned)) {
+                    throw new InterruptedException("the projection acknowledged events after the interrupt");
+                }
+            }
+            DeliveryResult result = DeliveryResult.of(run, returned);
             outcomes.addAll(result.outcomes());
             if (result.failure() != null) {
                 break;
@@ -119,40 +121,17 @@ public final class ProjectionInvoker {
     /** Runs code that calls the projection. {@code current} supplies the event that is being applied. */
     <R> R inScope(boolean replayed, Supplier<Optional<Event>> current, Scope scope, Callable<R> code) throws Exception {
         long begun = platform.nanoTime();
-        return DeliveryScope.call(
-                replayed,
-                current,
-                childWithGaps,
-                scope.conflicts(),
-                () -> sending(begun),
-                scope.attempts(),
-                () -> acknowledgements.call(code));
-    }
-
-    private Sending sending(long begun) {
-        if (mayCall.getAsBoolean() && platform.nanoTime() - begun < SENDING_NANOS) {
-            return Sending.ALL;
-        }
-        return holdsLease.getAsBoolean() ? Sending.GAPS : Sending.NOTHING;
+        Supplier<Sending> sending = () -> mayCall.getAsBoolean() && platform.nanoTime() - begun < SENDING_NANOS
+                ? Sending.ALL
+                : holdsLease.getAsBoolean() ? Sending.GAPS : Sending.NOTHING;
+        Callable<R> tracked = () -> acknowledgements.call(code);
+        return DeliveryScope.call(replayed, current, childWithGaps, scope.conflicts, sending, scope.attempts, tracked);
     }
 
     /** Sets the conditions under which a sink continues to send the events of a batch. */
     public void sendWhile(BooleanSupplier owned, BooleanSupplier callsAllowed) {
         holdsLease = owned;
         mayCall = callsAllowed;
-    }
-
-    private List<Outcome> applyTracked(List<Event> events, boolean replayed, ProjectionCall projection, Scope scope)
-            throws Exception {
-        ReadTrackingList tracked = new ReadTrackingList(events);
-        List<Outcome> outcomes = inScope(replayed, tracked::furthestRead, scope, () -> projection.apply(tracked));
-        if (outcomes != null) {
-            eventsPassed.addAndGet(Math.min(0, Math.max(outcomes.size(), tracked.readUpTo()) - events.size()));
-            if (CallThread.hasNoticed() && !tracked.reportsInterrupt(outcomes)) {
-                throw new InterruptedException("the projection acknowledged events after the interrupt");
-            }
-        }
-        return outcomes;
     }
 
     /** Returns the number of events in all calls so far, less those behind a failure that the projection has not read. */

@@ -32,13 +32,13 @@ public final class TimeSlice {
     }
 
     /** Returns a new slice of the same worker. */
-    public TimeSlice next(long nanos) {
-        return new TimeSlice(platform, mayCall, nanos);
+    TimeSlice next() {
+        return new TimeSlice(platform, mayCall, length);
     }
 
     /** Returns a new slice of the same worker, whose clock has started. */
     public TimeSlice separate() {
-        TimeSlice other = next(LENGTH);
+        TimeSlice other = next();
         other.startClock();
         return other;
     }

@@ -44,13 +44,10 @@ public record TransactionalDelivery<T>(
 
     @Override
     public DeliveryResult deliver(Batch batch) throws Exception {
-        if (context == null) {
-            return new Attempt(batch).run();
-        }
+        String tenant = batch.records().get(0).event().entity().tenant();
         AutoCloseable opened;
         try {
-            opened = ContextCalls.open(
-                    context, batch.records().get(0).event().entity().tenant());
+            opened = context == null ? () -> {} : ContextCalls.open(context, tenant);
         } catch (Throwable failure) {
             return DeliveryResult.failed(failure);
         }

@@ -16,7 +16,10 @@ import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The content of one checkpoint. The cursor advances over the settled positions up to the first unsettled one. Gates
@@ -28,7 +31,7 @@ public final class CheckpointContent {
     final SettledRanges added = new SettledRanges();
 
     /** The changes to the counts of positions that were counted as parked. */
-    final Map<Long, Counts> corrections = new HashMap<>();
+    final NavigableMap<Long, Counts> corrections = new TreeMap<>();
 
     /** The highest acknowledged version of each entity. */
     final Map<Long, Long> gates = new HashMap<>();
@@ -63,10 +66,7 @@ public final class CheckpointContent {
             } else if (slot.disposition == Disposition.PARKED) {
                 parked.add(Aside.of(record));
             } else if (slot.disposition == Disposition.GATED) {
-                EntityQueue queue = queues.get(record.entityNo());
-                if (queue != null && queue.storedVersion > 0) {
-                    usedGates.put(record.entityNo(), queue.storedVersion);
-                }
+                putStoredGate(queues.get(record.entityNo()), usedGates);
             }
             if (!slot.isRedelivery()) {
                 added.add(record.position(), record.position() + 1, slot.disposition.asCounts());
@@ -75,16 +75,17 @@ public final class CheckpointContent {
                 recount(record.position(), slot.disposition.asCounts(), cursor, ahead);
             }
         }
-        gates.forEach((entity, version) -> {
-            EntityQueue queue = queues.get(entity);
-            if (queue != null && queue.storedVersion > 0) {
-                replacedGates.put(entity, queue.storedVersion);
-            }
-        });
+        gates.keySet().forEach(entity -> putStoredGate(queues.get(entity), replacedGates));
         List<Freed> freed = new ArrayList<>(entities.freed());
         released.forEach((entity, version) -> freed.add(new Freed(entity, version, false)));
         this.parking = new Parking(entities.blocked(), parked, freed);
         advance(cursor, ahead);
+    }
+
+    private static void putStoredGate(@Nullable EntityQueue entity, Map<Long, Long> into) {
+        if (entity != null && entity.storedVersion > 0) {
+            into.put(entity.entityNo, entity.storedVersion);
+        }
     }
 
     /** Counts a released event. The cursor never reaches one that a rebuild has parked. */
@@ -104,22 +105,22 @@ public final class CheckpointContent {
             if (range == null) {
                 break;
             }
-            position = range.end;
-            counts = counts.plus(range.counts);
+            position = range.end();
+            counts = counts.plus(range.counts());
         }
         corrections.forEach((at, change) -> counts = at < position ? counts.plus(change) : counts);
     }
 
     /** Returns the checkpoint for the store, which must find {@code last} in the log. Runs no query. */
     public Advance toAdvance(CursorState state, List<Forward> forwarded, Optional<LogRecord> last) {
-        return state.checkpoint(position, counts, gates, replacedGates, parking, forwarded, last);
+        return state.advance(from -> from.next(position, counts), gates, replacedGates, parking, forwarded, last);
     }
 
     /** Like {@link #toAdvance}, if the calls have stored their gates. The checkpoint confirms all gates that it relies on. */
     public Advance toConfirmingAdvance(CursorState state, Optional<LogRecord> last) {
         Map<Long, Long> confirmed = new HashMap<>(usedGates);
         gates.forEach((entity, version) -> confirmed.merge(entity, version, Math::max));
-        return state.checkpoint(position, counts, confirmed, confirmed, parking, List.of(), last);
+        return state.advance(from -> from.next(position, counts), confirmed, confirmed, parking, List.of(), last);
     }
 
     public Map<Long, Long> gates() {

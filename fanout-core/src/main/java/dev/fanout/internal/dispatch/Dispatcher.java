@@ -15,8 +15,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Queue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +71,7 @@ public final class Dispatcher {
     private final Queue<Call.Failure> failed = new ArrayDeque<>();
     private final RetryShare retryShare = new RetryShare();
 
+    private final AtomicBoolean wantsSample = new AtomicBoolean();
     private int running;
     private int oldestFailures;
     private int permits = Integer.MAX_VALUE;
@@ -77,7 +80,6 @@ public final class Dispatcher {
     private boolean parkedFirst;
     private boolean sampledLast;
     private int samples;
-    private boolean wantsSample;
     private volatile boolean poolLimited;
 
     /** The tenant that was left out of the last call, and gets the next. */
@@ -172,7 +174,7 @@ public final class Dispatcher {
 
     private Call.Kind kindOfFirstAttempt() {
         sampledLast = oldestFailures >= FAILURES_BEFORE_SAMPLING && !sampledLast;
-        wantsSample |= sampledLast;
+        wantsSample.compareAndSet(false, sampledLast);
         return sampledLast ? Call.Kind.SAMPLE : Call.Kind.OLDEST;
     }
 
@@ -193,15 +195,12 @@ public final class Dispatcher {
             window.unqueue(entity);
             window.queue(entity);
             entity = window.ready.next(tenant);
-            if (mixed && entity != null && call.slots.size() < limit && isTrailingRun(entity)) {
+            boolean trails = mixed && window.ready.tenants() == 1 && call.slots.size() < limit;
+            if (trails && entity != null && window.ready.events(entity.tenant) >= MIN_TRAILING_RUN) {
                 trailingTenant = entity.tenant;
                 return;
             }
         }
-    }
-
-    private boolean isTrailingRun(EntityQueue entity) {
-        return window.ready.tenants() == 1 && window.ready.events(entity.tenant) >= MIN_TRAILING_RUN;
     }
 
     /** Adds as many of an entity's events as fit, and returns whether any did. */
@@ -263,7 +262,7 @@ public final class Dispatcher {
         synchronized (window) {
             long now = platform.nanoTime();
             if (failure == null || !target.rollsBack()) {
-                window.acknowledge(call, result.outcomes());
+                window.acknowledge(call, result.outcomes(), Map.of());
             }
             boolean succeeded = recordSuccesses(call, result.outcomes());
             if (succeeded) {
@@ -293,14 +292,11 @@ public final class Dispatcher {
         }
     }
 
+    /** A parked event that fails as before says nothing about the target. */
     private Evidence evidenceOf(Slot first, Outcome failure) {
-        // A parked event that fails as before says nothing about the target.
         FailurePolicy policy = retryTracker.policy();
-        return policy.isPermanent(failure)
-                        || first.isRequested()
-                        || (first.isRedelivery() && !policy.isTransient(failure))
-                ? Evidence.REJECTION
-                : Evidence.FAILURE;
+        boolean isKnown = first.isRequested() || (first.isRedelivery() && !policy.isTransient(failure));
+        return isKnown || policy.isPermanent(failure) ? Evidence.REJECTION : Evidence.FAILURE;
     }
 
     /**
@@ -317,7 +313,7 @@ public final class Dispatcher {
                     retryTracker.succeeded(slot.record.entityNo(), call.failureSequence);
                 }
                 succeeded = true;
-                slot.page.succeeded();
+                slot.page.succeeded = true;
             }
             if (call.isRetry()) {
                 retryTracker.drop(slot.record.entityNo());
@@ -433,10 +429,6 @@ public final class Dispatcher {
 
     /** Returns, once for each sample, that the window should get another entity from beyond its end. */
     public boolean takeSampleRequest() {
-        synchronized (window) {
-            boolean wanted = wantsSample;
-            wantsSample = false;
-            return wanted;
-        }
+        return wantsSample.getAndSet(false);
     }
 }

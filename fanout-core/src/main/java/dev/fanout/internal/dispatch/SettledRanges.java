@@ -14,34 +14,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class SettledRanges {
 
-    /** The positions from the key up to {@code end}, exclusive. */
-    static final class Range {
-        long end;
-        Counts counts;
-
-        Range(long end, Counts counts) {
-            this.end = end;
-            this.counts = counts;
-        }
-    }
+    /** The positions from {@code first} up to {@code end}, exclusive. */
+    record Range(long first, long end, Counts counts) {}
 
     private final NavigableMap<Long, Range> ranges = new TreeMap<>();
 
     /** Adds positions that are not contained yet. */
     void add(long from, long end, Counts counts) {
-        Range range = containing(from - 1);
-        if (range == null) {
-            range = new Range(end, counts);
-            ranges.put(from, range);
-        } else {
-            range.end = end;
-            range.counts = range.counts.plus(counts);
-        }
+        Range before = containing(from - 1);
         Range after = ranges.remove(end);
-        if (after != null) {
-            range.end = after.end;
-            range.counts = range.counts.plus(after.counts);
-        }
+        long first = before == null ? from : before.first;
+        Counts sum = before == null ? counts : counts.plus(before.counts);
+        ranges.put(
+                first,
+                after == null ? new Range(first, end, sum) : new Range(first, after.end, sum.plus(after.counts)));
     }
 
     void addAll(SettledRanges other) {
@@ -51,7 +37,7 @@ final class SettledRanges {
     /** Changes the counts of a contained position. */
     void correct(long position, Counts change) {
         Range range = Objects.requireNonNull(containing(position));
-        range.counts = range.counts.plus(change);
+        ranges.put(range.first, new Range(range.first, range.end, range.counts.plus(change)));
     }
 
     @Nullable

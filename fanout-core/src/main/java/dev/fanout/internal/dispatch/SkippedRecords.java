@@ -64,16 +64,11 @@ public final class SkippedRecords {
     }
 
     private void add(Range range) {
-        Range old = ranges.get(range.key());
-        if (old != null) {
+        byFirst.add(ranges.merge(range.key(), range, (old, same) -> {
             byFirst.remove(old);
-        }
-        Range merged = old == null
-                ? range
-                : new Range(
-                        range.entityNo, range.tenant, Math.min(old.first, range.first), Math.max(old.last, range.last));
-        ranges.put(range.key(), merged);
-        byFirst.add(merged);
+            return new Range(
+                    old.entityNo, old.tenant, Math.min(old.first, range.first), Math.max(old.last, range.last));
+        }));
     }
 
     /** Returns an entity's range, or null if it has none or its tenant's range must be read first. */

@@ -7,6 +7,7 @@ import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Parked.Request;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -15,16 +16,7 @@ public final class Slot {
 
     /** The records that were read together. */
     public static final class Page {
-        private volatile boolean succeeded;
-
-        /** Returns whether the handler has applied one of the records. */
-        public boolean hasSucceeded() {
-            return succeeded;
-        }
-
-        void succeeded() {
-            succeeded = true;
-        }
+        volatile boolean succeeded;
     }
 
     /** Why the event was admitted. */
@@ -81,12 +73,22 @@ public final class Slot {
         this.order = record.position();
     }
 
+    public static Slot parked(LogRecord record, Disposition disposition, @Nullable Outcome failure) {
+        return new Slot(record, new Page(), Source.PARKED, disposition, failure);
+    }
+
     public LogRecord record() {
         return record;
     }
 
-    public Page page() {
-        return page;
+    public long version() {
+        return record.event().version();
+    }
+
+    /** Returns whether the handler has applied a record that was read with this one. The result does not retain the record. */
+    public BooleanSupplier pageSucceeded() {
+        Page own = page;
+        return () -> own.succeeded;
     }
 
     public Disposition disposition() {

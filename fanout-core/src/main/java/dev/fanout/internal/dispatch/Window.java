@@ -86,11 +86,10 @@ public final class Window {
         List<EntityQueue> touched = new ArrayList<>();
         for (Slot slot : slots) {
             LogRecord record = slot.record;
-            long version = record.event().version();
+            long version = slot.version();
             Gate gate = gates.getOrDefault(record.entityNo(), Gate.OPEN);
             EntityQueue entity = entities.computeIfAbsent(
-                    record.entityNo(),
-                    no -> new EntityQueue(no, record.event().entity().tenant()));
+                    record.entityNo(), no -> new EntityQueue(no, SkippedRecords.tenantOf(record)));
             entity.storedVersion = Math.max(entity.storedVersion, gate.version());
             entity.version = Math.max(entity.version, gate.version());
             boolean isParked = gate.parked() && !slot.isRedelivery();
@@ -115,8 +114,7 @@ public final class Window {
 
     private void enter(EntityQueue entity, Slot slot) {
         if (slot.isRedelivery()) {
-            entity.redeliveredVersion =
-                    Math.max(entity.redeliveredVersion, slot.record.event().version());
+            entity.redeliveredVersion = Math.max(entity.redeliveredVersion, slot.version());
         } else {
             positions.add(slot.record.position());
             highestPosition = Math.max(highestPosition, slot.record.position());
@@ -144,7 +142,7 @@ public final class Window {
                 last.disposition = Disposition.GATED;
                 slot.settles(entity.waiting.removeLast());
             }
-            entity.version = slot.record.event().version();
+            entity.version = slot.version();
             entity.waiting.add(slot);
         } else if (slot.isRedelivery() && last != null) {
             // Parked events are released up to a version, so this one must wait for the earlier ones.
@@ -203,20 +201,15 @@ public final class Window {
         return Objects.requireNonNull(entities.get(slot.record.entityNo()));
     }
 
-    /** Settles the acknowledged events at the start of a call, and those that depend on them. */
-    public synchronized void acknowledge(Call call, List<Outcome> outcomes) {
+    /** Settles the acknowledged events at the start of a call, and their dependents. It has stored the {@code gates}. */
+    public synchronized void acknowledge(Call call, List<Outcome> outcomes, Map<Long, Long> gates) {
         for (; call.settled < outcomes.size() && outcomes.get(call.settled).acknowledged(); call.settled++) {
             Slot slot = call.slots.get(call.settled);
             EntityQueue entity = entityOf(slot);
+            entity.storedVersion = gates.getOrDefault(entity.entityNo, entity.storedVersion);
             slot.disposition = dispositionOf(outcomes.get(call.settled));
             slot.forEach(one -> settle(entity, one));
         }
-    }
-
-    /** Settles a call whose transaction has stored these gates. */
-    public synchronized void acknowledge(Call call, List<Outcome> outcomes, Map<Long, Long> gates) {
-        call.entities.forEach(one -> one.storedVersion = gates.getOrDefault(one.entityNo, one.storedVersion));
-        acknowledge(call, outcomes);
     }
 
     private static Disposition dispositionOf(Outcome acknowledgement) {
@@ -274,7 +267,7 @@ public final class Window {
 
     /** Drops the parked events of an entity that has no call. */
     public synchronized void withdrawRedelivery(long entityNo) {
-        if (isRedelivering(entityNo) && Objects.requireNonNull(entities.get(entityNo)).state != State.RUNNING) {
+        if (redelivered(entityNo) > 0 && Objects.requireNonNull(entities.get(entityNo)).state != State.RUNNING) {
             evict(entityNo);
         }
     }
@@ -289,8 +282,7 @@ public final class Window {
         List<Slot> removed = new ArrayList<>();
         entity.waiting.forEach(slot -> slot.forEach(removed::add));
         entity.waiting.clear();
-        removed.forEach(slot ->
-                entity.version = Math.min(entity.version, slot.record.event().version() - 1));
+        removed.forEach(slot -> entity.version = Math.min(entity.version, slot.version() - 1));
         return removed;
     }
 
@@ -311,7 +303,7 @@ public final class Window {
         long from = cursor;
         while (from < end) {
             SettledRanges.Range settled = ahead.containing(from);
-            long to = settled == null ? Math.min(end, ahead.nextStart(from)) : settled.end;
+            long to = settled == null ? Math.min(end, ahead.nextStart(from)) : settled.end();
             if (settled == null) {
                 long kept = Math.min(to - from, parked.applyAsLong(from, to));
                 gaps.add(from, to, new Counts(0, 0, 0, 0, kept, 0, to - from - kept));
@@ -346,22 +338,19 @@ public final class Window {
     }
 
     /**
-     * Returns the gate that a call of this slot replaces. MUST stay below the slot's version: a later read may have seen an
+     * Returns the gate that a call of one entity replaces. MUST stay below its first version: a later read may have seen an
      * attempt that committed although it reported a failure.
      */
-    public synchronized long gateBefore(Slot slot) {
-        return Math.min(entityOf(slot).storedVersion, slot.record.event().version() - 1);
+    public synchronized long gateBefore(Call call) {
+        Slot slot = call.slots.get(0);
+        return Math.min(entityOf(slot).storedVersion, slot.version() - 1);
     }
 
     /** Records that a checkpoint is committed. Its slots must all be settled. */
     public synchronized void saved(CheckpointContent content) {
         ahead.addAll(content.added);
         ahead.removeBefore(content.position);
-        content.corrections.forEach((at, change) -> {
-            if (at >= content.position) {
-                ahead.correct(at, change);
-            }
-        });
+        content.corrections.tailMap(content.position).forEach(ahead::correct);
         for (Slot slot : content.slots) {
             EntityQueue entity = entityOf(slot);
             entity.storedVersion = Math.max(entity.storedVersion, content.gates.getOrDefault(entity.entityNo, 0L));
@@ -418,7 +407,7 @@ public final class Window {
 
     /** Returns the memory of the unsettled first attempts, in batches. */
     public synchronized double load() {
-        return batches(firstAttempts(), firstAttemptBytes());
+        return batches(unsettled - retryRecords, unsettledBytes - retryBytes);
     }
 
     /** Returns the memory of the unsettled retries and redeliveries, in batches. */
@@ -440,12 +429,13 @@ public final class Window {
         return entity == null ? 0 : entity.unsettled;
     }
 
-    public synchronized long firstAttemptBytes() {
-        return unsettledBytes - retryBytes;
+    /** Returns how many more first attempts fit into a number of batches. */
+    public synchronized double freeRecords(double batches) {
+        return batches * memoryBudget.maxBatchRecords() - (unsettled - retryRecords);
     }
 
-    public synchronized int firstAttempts() {
-        return unsettled - retryRecords;
+    public synchronized double freeBytes(double batches) {
+        return batches * memoryBudget.maxBatchBytes() - (double) (unsettledBytes - retryBytes);
     }
 
     public synchronized int firstAttempts(String tenant) {
@@ -457,15 +447,10 @@ public final class Window {
         return entities.containsKey(entityNo);
     }
 
-    public synchronized boolean isRedelivering(long entityNo) {
+    /** Returns the highest version of an entity that is being redelivered from the parked events; 0 for none. */
+    public synchronized long redelivered(long entityNo) {
         EntityQueue entity = entities.get(entityNo);
-        return entity != null && entity.redeliveredVersion > 0;
-    }
-
-    /** Returns whether a record's event is also being redelivered from the parked ones. */
-    public synchronized boolean redelivers(LogRecord record) {
-        EntityQueue entity = entities.get(record.entityNo());
-        return entity != null && record.event().version() <= entity.redeliveredVersion;
+        return entity == null ? 0 : entity.redeliveredVersion;
     }
 
     /** Returns the number of entities that are ready for a first attempt. */

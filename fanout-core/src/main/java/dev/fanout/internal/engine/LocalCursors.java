@@ -20,7 +20,6 @@ import dev.fanout.spi.Leases.Asked;
 import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.internal.PendingChanges;
 import dev.fanout.spi.internal.Promotions;
 import dev.fanout.spi.internal.engine.PeriodicWork;
 import java.util.List;
@@ -39,7 +38,8 @@ final class LocalCursors<T> {
     private final PromotionWitness witness;
     private final Map<String, CursorWorker> cursors = new ConcurrentHashMap<>();
     private final Map<String, PeriodicWorker> periodicWorkers = new ConcurrentHashMap<>();
-    private volatile CursorContext context;
+    private final CursorContext context;
+    private volatile LogCache logCache;
     private volatile boolean listening;
 
     LocalCursors(
@@ -54,6 +54,7 @@ final class LocalCursors<T> {
         this.witness =
                 new PromotionWitness(node.store().extension(Promotions.class).orElse(null));
         this.context = context;
+        this.logCache = new LogCache(context.settings());
     }
 
     WorkerRunner begin(Lease lease, Resource.PartitionResource<T> child) {
@@ -71,8 +72,8 @@ final class LocalCursors<T> {
                         cursorStoreAccess.observedBy(witness.begin(lease, child)),
                         childRuntime,
                         context)
-                .createWorker(runnerReference);
-        Worker delivery = withPeriodicWork(worker, childRuntime.periodicWork(), lease, child, runnerReference::signal);
+                .createWorker(logCache, context.settings(), runnerReference);
+        Worker delivery = withPeriodicWork(worker, childRuntime.periodicWork(), lease, child);
         WorkerRunner workerRunner = node.runner(
                 rebuilds.withBackfill(delivery, lease, child, childRuntime, context, runnerReference, node.layout()));
         runnerReference.workerRunner = workerRunner;
@@ -90,13 +91,12 @@ final class LocalCursors<T> {
     }
 
     private Worker withPeriodicWork(
-            Worker cursor, PeriodicWork work, Lease lease, Resource.PartitionResource<T> child, Runnable signal) {
+            CursorWorker cursor, PeriodicWork work, Lease lease, Resource.PartitionResource<T> child) {
         if (work.equals(PeriodicWork.NONE)
                 || child.partition().partition() != child.reading().end() - 1) {
             return cursor;
         }
-        PendingChanges changes = node.store().extension(PendingChanges.class).orElse(null);
-        PeriodicWorker worker = new PeriodicWorker(cursor, changes, work, lease, child, context, signal);
+        PeriodicWorker worker = cursor.with(work);
         periodicWorkers.put(lease.resource(), worker);
         return worker;
     }
@@ -138,7 +138,7 @@ final class LocalCursors<T> {
     }
 
     LogCache logCache() {
-        return context.logCache();
+        return logCache;
     }
 
     /**
@@ -147,7 +147,7 @@ final class LocalCursors<T> {
      */
     void replaceCaches() {
         childRuntimeCache.clear();
-        context = context.with(new LogCache(context.settings()), context.settings());
+        logCache = new LogCache(context.settings());
     }
 
     /** Makes the workers drop the events that they hold. MUST follow clearing the log cache, which they read again. */

@@ -16,7 +16,6 @@ import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.cluster.RevokedLeaseTracker;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.lag.LagMonitor;
-import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.rebuild.RebuildWorkerFactory;
 import dev.fanout.internal.relay.RelaySignals;
 import dev.fanout.internal.runtime.AsyncCalls;
@@ -137,7 +136,6 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
                 rollouts.filterRollout(),
                 rollouts.declaredInstances());
         CursorContext cursorContext = new CursorContext(
-                new LogCache(settings),
                 engineConfig.memoryBudget(),
                 settings,
                 listener,

@@ -3,6 +3,7 @@ package dev.fanout.internal.lag;
 
 import dev.fanout.Projection;
 import dev.fanout.Status.Problem;
+import dev.fanout.internal.runtime.ForwardingWorker;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
@@ -21,13 +22,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Every partition does this, because each node's projection knows only the faults that it has met. A report expires
  * unless it is repeated, so it ends with the last node that has the problem.
  */
-public final class StoreProblemReporter implements Worker {
+public final class StoreProblemReporter extends ForwardingWorker {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(StoreProblemReporter.class);
     private static final Duration INTERVAL = Duration.ofSeconds(5);
     private static final Duration RENEWAL = Duration.ofSeconds(10);
 
-    private final Worker delivery;
     private final String child;
     private final Projection projection;
     private final Distances distances;
@@ -43,7 +43,7 @@ public final class StoreProblemReporter implements Worker {
 
     private StoreProblemReporter(
             Worker delivery, String child, Projection projection, Distances distances, Platform platform) {
-        this.delivery = delivery;
+        super(delivery);
         this.child = child;
         this.projection = projection;
         this.distances = distances;
@@ -131,18 +131,8 @@ public final class StoreProblemReporter implements Worker {
     }
 
     @Override
-    public Duration pause(Duration backoff) {
-        return delivery.pause(backoff);
-    }
-
-    @Override
     public void finish() {
         standIn.stop();
         delivery.finish();
-    }
-
-    @Override
-    public String name() {
-        return delivery.name();
     }
 }

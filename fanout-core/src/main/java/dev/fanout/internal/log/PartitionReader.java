@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PartitionReader {
 
+    private static final long VALID = -1;
+
     private final StreamPartition partition;
     private final Duration delay;
     private final Log log;
@@ -37,6 +40,10 @@ public final class PartitionReader {
     private final ReplayedRecordMarker replayedRecordMarker;
     private final Supplier<Instant> clock;
     private final Consumer<List<LogRecord>> onRead;
+
+    /** The value of {@link LogCache#clearCount} when the cursor was invalidated. */
+    private final AtomicLong invalidAsOf = new AtomicLong(VALID);
+
     private volatile RecordSourceKind source;
     private @Nullable RecordId furthest;
     private @Nullable ReadAhead readAhead;
@@ -77,8 +84,27 @@ public final class PartitionReader {
         }
     }
 
+    /** Records that the cursor's state and the shared cache may be ahead of the store. Thread-safe. */
+    public void invalidate() {
+        invalidAsOf.set(logCache.clearCount());
+    }
+
+    public boolean isInvalid() {
+        return invalidAsOf.get() != VALID;
+    }
+
+    /** Forgets what was read, and clears the shared cache unless it was cleared since {@link #invalidate}. */
+    public void reset() {
+        logCache.clearOnce(invalidAsOf.getAndSet(VALID));
+        furthest = null;
+    }
+
     public StreamPartition partition() {
         return partition;
+    }
+
+    public int cursorsOnNode() {
+        return logCache.cursors();
     }
 
     public RecordSourceKind source() {

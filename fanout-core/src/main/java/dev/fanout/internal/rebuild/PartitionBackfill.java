@@ -116,10 +116,11 @@ public final class PartitionBackfill<T> {
                         backfillTarget.attachment(),
                         backfillTarget.partition(),
                         CursorStoreAccess.of(store).paged(reader, cursors),
-                        childRuntime.calling(
+                        childRuntime.forBackfill(
+                                childRuntime.childFilter(),
                                 ObservedProjection.wrap(childRuntime.intercepted(), compactionCheck::onOutcome)),
-                        cursorContext.with(logCache, withFastRetries(cursorContext.settings())))
-                .createWorker(handle);
+                        cursorContext)
+                .createWorker(logCache, withFastRetries(cursorContext.settings()), handle);
     }
 
     private static BackfillCutoff backfillCutoff(BackfillTarget backfillTarget, Store<?> store) {

@@ -120,7 +120,8 @@ public record RebuildWorkerFactory<T>(
                     return new PartitionBackfill<>(
                             backfillTarget(lease, child, rebuild, upstreamChain, layout.get()),
                             store,
-                            childRuntime.forBackfill(),
+                            childRuntime.forBackfill(
+                                    childRuntime.pathFilter().get(), childRuntime.interceptedForHistory()),
                             cursorContext,
                             handle);
                 },

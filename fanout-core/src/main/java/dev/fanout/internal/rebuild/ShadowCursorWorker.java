@@ -64,8 +64,8 @@ final class ShadowCursorWorker implements Worker {
                         backfillTarget.partition(),
                         CursorStoreAccess.of(store).paged(log, store.cursors()),
                         childRuntime,
-                        cursorContext.with(logCache, cursorContext.settings()))
-                .createWorker(handle);
+                        cursorContext)
+                .createWorker(logCache, cursorContext.settings(), handle);
         return new ShadowCursorWorker(worker, logCache, cursorContext.platform());
     }
 

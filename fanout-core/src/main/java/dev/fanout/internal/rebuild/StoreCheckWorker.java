@@ -6,6 +6,7 @@ import dev.fanout.internal.cluster.Resource.PartitionResource;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.runtime.FailureText;
+import dev.fanout.internal.runtime.ForwardingWorker;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
@@ -27,13 +28,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Every partition checks before its first step, so that the id is recorded before any write that could be lost. The
  * child's first partition also repeats the check, which queries the database only if the id has changed.
  */
-final class StoreCheckWorker implements Worker {
+final class StoreCheckWorker extends ForwardingWorker {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(StoreCheckWorker.class);
     private static final Duration INTERVAL = Duration.ofSeconds(5);
     private static final Duration WHILE_EMPTYING = Duration.ofMillis(50);
 
-    private final Worker delivery;
     private final Projection projection;
     private final Runnable preparation;
     private final Lease lease;
@@ -64,7 +64,7 @@ final class StoreCheckWorker implements Worker {
             BooleanSupplier emptying,
             Store<?> store,
             CursorContext context) {
-        this.delivery = delivery;
+        super(delivery);
         this.projection = projection;
         this.preparation = preparation;
         this.lease = lease;
@@ -155,20 +155,5 @@ final class StoreCheckWorker implements Worker {
                                 "cannot check whether the derived store was emptied: " + FailureText.summary(failure),
                                 "Check the connection to the derived store, and the account's permissions."),
                         INTERVAL.multipliedBy(3).plus(context.settings().handlerTimeout()));
-    }
-
-    @Override
-    public Duration pause(Duration backoff) {
-        return delivery.pause(backoff);
-    }
-
-    @Override
-    public void finish() {
-        delivery.finish();
-    }
-
-    @Override
-    public String name() {
-        return delivery.name();
     }
 }

@@ -111,22 +111,34 @@ public final class CallWatchdog implements AutoCloseable {
         return gaveUp;
     }
 
-    /**
-     * Evaluates a filter under the timeout. A result returned after the interrupt counts as a timeout, because the
-     * filter may have swallowed a failure. Accepting {@code false} would then silently lose the event.
-     */
-    public boolean test(Predicate<Event> function, Event event) {
+    /** Application code that returns a value. */
+    public interface Code<R, X extends Exception> {
+        R run() throws X;
+    }
+
+    /** Runs code that is not the handler under the timeout. Whatever it throws after the interrupt counts as a timeout. */
+    public <R, X extends Exception> R call(@Nullable Event event, Code<R, X> code) throws X {
         begin(event);
-        boolean passes;
+        R result;
         try {
-            passes = function.test(event);
+            result = code.run();
         } catch (Throwable failure) {
             if (endUntimed()) {
                 throw timeoutException(failure);
             }
             throw failure;
         }
-        if (endUntimed()) {
+        endUntimed();
+        return result;
+    }
+
+    /**
+     * Evaluates a filter under the timeout. A result returned after the interrupt counts as a timeout, because the
+     * filter may have swallowed a failure. Accepting {@code false} would then silently lose the event.
+     */
+    public boolean test(Predicate<Event> function, Event event) {
+        boolean passes = call(event, () -> function.test(event));
+        if (interrupted || gaveUp) {
             throw timeoutException(null);
         }
         return passes;

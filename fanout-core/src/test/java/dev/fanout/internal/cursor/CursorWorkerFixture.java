@@ -72,7 +72,6 @@ final class CursorWorkerFixture implements LeaseGuard, RetryScheduler {
                                 PeriodicWork.NONE,
                                 false),
                         new CursorContext(
-                                logCache,
                                 memoryBudget,
                                 settings,
                                 listener,
@@ -86,7 +85,7 @@ final class CursorWorkerFixture implements LeaseGuard, RetryScheduler {
                                 new HandlerTimes(new PoolLimiter(null, platform)),
                                 this,
                                 null))
-                .createWorker(new WorkerHandle() {
+                .createWorker(logCache, settings, new WorkerHandle() {
                     @Override
                     public void signal() {
                         signal.run();

@@ -60,7 +60,6 @@ class ProjectionInvokerTest {
                 null,
                 new CursorContext(
                         null,
-                        null,
                         Settings.defaults(),
                         new Listener(),
                         null,

@@ -167,7 +167,7 @@ enum BrokenEngine {
     CHANGES_RESOLVED_WITHOUT_LEASE(
             "a node resolves changes of documents after its lease has expired",
             "dev.fanout.internal.cursor.PeriodicWorker",
-            "context.leaseGuard().holds(lease)",
+            "partition.isHeld()",
             "true",
             Use.DOCUMENT_CHANGES),
 
