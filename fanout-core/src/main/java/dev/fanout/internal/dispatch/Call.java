@@ -28,7 +28,8 @@ public final class Call {
      *
      * @param culprit the slot that the outcome is about, or null if that is unknown
      */
-    public record Failure(Call call, Outcome outcome, @Nullable Slot culprit, boolean pausesPartition) {}
+    public record Failure(
+            Call call, Outcome outcome, @Nullable Slot culprit, boolean pausesPartition) {}
 
     final Kind kind;
     final long begun;

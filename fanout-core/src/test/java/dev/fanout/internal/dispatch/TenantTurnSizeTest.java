@@ -2,6 +2,7 @@
 package dev.fanout.internal.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
