@@ -21,6 +21,7 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.engine.PeriodicWork;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -117,7 +118,15 @@ final class ChildRuntimeCache<T> {
                 DeliveryInterceptorDecorator.child(engineConfig.fanoutInterceptorChain(), generationSpec, true),
                 engineConfig.deliveryContext(spec.name()),
                 engineConfig.periodicWork().getOrDefault(spec.name(), PeriodicWork.NONE),
-                engineConfig.serialChildren().contains(spec.name()));
+                isSerial(spec));
+    }
+
+    /** A child that is attached later under the same name has another projection. */
+    private boolean isSerial(ChildSpec<T> spec) {
+        return engineConfig.serialChildren().contains(spec.name())
+                && engineConfig.children().stream()
+                        .anyMatch(declared -> declared.name().equals(spec.name())
+                                && Objects.equals(declared.transactional(), spec.transactional()));
     }
 
     /** Forwarded events reach the outbox with the checkpoint, so the local relay is woken without a notification. */

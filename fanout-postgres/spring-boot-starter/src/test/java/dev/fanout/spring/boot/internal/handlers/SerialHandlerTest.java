@@ -6,11 +6,14 @@ import static dev.fanout.spring.boot.internal.handlers.Applications.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.fanout.ChildSpec;
+import dev.fanout.Outcome;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.autoconfigure.FanoutTransactionAutoConfiguration;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
+import java.sql.Connection;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -136,6 +139,28 @@ class SerialHandlerTest {
                     assertThat(context.getBean(Counter.class).overlap().await(20, TimeUnit.SECONDS))
                             .isTrue();
                 });
+    }
+
+    @Test
+    void another_child_under_the_name_of_a_serial_handler_keeps_its_concurrency(TestDatabase database) {
+        application(database, Shared.class).run(context -> {
+            CountDownLatch overlap = new CountDownLatch(2);
+            engine(context).children().detach("count");
+            engine(context)
+                    .children()
+                    .attach(ChildSpec.<Connection>named("count")
+                            .of("orders")
+                            .concurrency(2)
+                            .transactional((event, tx) -> {
+                                overlap.countDown();
+                                overlap.await();
+                                return Outcome.applied();
+                            }));
+
+            publish(context);
+
+            assertThat(overlap.await(45, TimeUnit.SECONDS)).isTrue();
+        });
     }
 
     private static ApplicationContextRunner application(TestDatabase database, Class<?> handler) {
