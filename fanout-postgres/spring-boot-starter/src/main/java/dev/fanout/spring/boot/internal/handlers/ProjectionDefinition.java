@@ -10,6 +10,10 @@ import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.internal.handlers.InvocableMethod.Role;
 import java.sql.Connection;
 import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.AliasFor;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
+import org.springframework.util.ReflectionUtils;
 
 /** Translates a {@link FanoutProjection} annotation into the declaration of a child. */
 record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, BeanProjection projection) {
@@ -62,12 +66,26 @@ record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, Bean
                 .concurrency(annotation.concurrency())
                 .optional("filterFunction", annotation.filterFunction(), ChildSpec::filter)
                 .fromBeginning(annotation.fromBeginning())
-                .timeout(annotation.timeout())
+                .timeout(timeout(bean, annotation))
                 .transactionPerEvent(annotation.transactionPerEvent())
                 .child()
                 .retryTransientFailures(annotation.retryTransientFailures());
         Filter filter = bean.attribute("filter", annotation.filter(), methods::filter);
         child = filter.equals(Filter.anyType()) ? child : child.filter(filter);
         return annotation.latestOnly() ? child.latestOnly() : child;
+    }
+
+    /** Spring 6 would take a composed annotation's unrelated {@code timeout} for this one, even without an alias. */
+    private static String timeout(DeclaredBean bean, FanoutProjection annotation) {
+        var composed = MergedAnnotations.from(bean.type(), SearchStrategy.TYPE_HIERARCHY)
+                .get(FanoutProjection.class)
+                .getMetaSource();
+        if (composed == null) {
+            return annotation.timeout();
+        }
+        var own = ReflectionUtils.findMethod(composed.getRoot().getType(), "timeout");
+        return own == null || own.isAnnotationPresent(AliasFor.class)
+                ? annotation.timeout()
+                : composed.getType().getAnnotation(FanoutProjection.class).timeout();
     }
 }

@@ -14,6 +14,8 @@ import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Set;
@@ -53,6 +55,18 @@ class ProjectionAttributesTest {
         }
     }
 
+    @Retention(RetentionPolicy.RUNTIME)
+    @FanoutProjection(name = "composed", stream = "orders")
+    @interface ReadModel {
+        String timeout() default "not for fanout";
+    }
+
+    @ReadModel
+    static class Composed {
+        @OnEvent("order.placed")
+        void on(Event event) {}
+    }
+
     @FanoutProjection(name = "external", stream = "orders", transactionPerEvent = true)
     static class External {
         @OnEvent("order.placed")
@@ -84,5 +98,11 @@ class ProjectionAttributesTest {
                 .run(context -> assertThat(context)
                         .getFailure()
                         .hasStackTraceContaining("set transactional = true, or remove transactionPerEvent"));
+    }
+
+    @Test
+    void a_composed_annotation_keeps_its_own_timeout(TestDatabase database) {
+        runner(database.pool(6), Composed.class)
+                .run(context -> assertThat(context).hasNotFailed());
     }
 }
