@@ -27,7 +27,7 @@ public final class HandlerTimeoutException extends FanoutException {
                 "a projection or a filter did not return within " + timeout
                         + " and was interrupted; the call counts as failed:"
                         + " give its client a shorter timeout of its own, or raise Settings.handlerTimeout,"
-                        + " or the timeout of its @FanoutHandler or ChildSpec, which overrides that",
+                        + " or the timeout of its @FanoutHandler, @FanoutProjection or ChildSpec, which overrides that",
                 cause);
     }
 

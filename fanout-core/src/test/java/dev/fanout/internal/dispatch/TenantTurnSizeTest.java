@@ -8,20 +8,20 @@ import org.junit.jupiter.api.Test;
 
 class TenantTurnSizeTest {
 
-    private final TenantTurnSize projectionCallSizer = new TenantTurnSize();
+    private final TenantTurnSize turn = new TenantTurnSize();
 
     @Test
     void calls_shrink_when_a_handler_turns_slow_and_runs_out_of_time() {
         for (int i = 0; i < 12; i++) {
-            projectionCallSizer.recordDuration(projectionCallSizer.size(), projectionCallSizer.size(), 1_000);
+            turn.recordDuration(turn.size(), turn.size(), 1_000);
         }
         for (int i = 0; i < 20; i++) {
-            projectionCallSizer.recordDuration(1, 1, 30_000_000);
+            turn.recordDuration(1, 1, 30_000_000);
         }
 
-        projectionCallSizer.recordDuration(projectionCallSizer.size(), 7, 210_000_000);
+        turn.recordDuration(turn.size(), 7, 210_000_000);
 
-        assertThat(projectionCallSizer.size()).isOne();
+        assertThat(turn.size()).isOne();
     }
 
     @Test
@@ -30,7 +30,7 @@ class TenantTurnSizeTest {
 
         int several = 0;
         for (int i = 0; i < 100; i++) {
-            several += projectionCallSizer.size() > 1 ? 1 : 0;
+            several += turn.size() > 1 ? 1 : 0;
             calls(1, 0, 1_000);
         }
         assertThat(several).as("calls that try more").isBetween(1, 15);
@@ -40,48 +40,45 @@ class TenantTurnSizeTest {
     void one_that_takes_it_for_each_call_gets_as_many_as_do_not_double_that() {
         calls(20, 10_000, 50);
 
-        assertThat(projectionCallSizer.size()).isBetween(100, 200);
+        assertThat(turn.size()).isBetween(100, 200);
     }
 
     @Test
     void nobody_waits_for_calls_that_are_over_in_no_time() {
         calls(20, 0, 10);
 
-        assertThat(projectionCallSizer.size()).isBetween(5, 10);
+        assertThat(turn.size()).isBetween(5, 10);
     }
 
     @Test
     void a_call_that_happened_to_take_long_is_forgotten() {
         calls(20, 10_000, 50);
-        projectionCallSizer.recordDuration(projectionCallSizer.size(), projectionCallSizer.size(), micros(3_000_000));
-        assertThat(projectionCallSizer.size()).isLessThan(10);
+        turn.recordDuration(turn.size(), turn.size(), micros(3_000_000));
+        assertThat(turn.size()).isLessThan(10);
 
         calls(30, 10_000, 50);
-        assertThat(projectionCallSizer.size()).isBetween(100, 200);
+        assertThat(turn.size()).isBetween(100, 200);
     }
 
     @Test
     void nor_does_a_single_event_that_happened_to_take_long_decide_on_all_that_follow() {
         calls(20, 0, 1_000);
-        projectionCallSizer.recordDuration(1, 1, micros(300_000));
+        turn.recordDuration(1, 1, micros(300_000));
 
         for (int i = 0; i < 20; i++) {
-            assertThat(projectionCallSizer.size()).isLessThanOrEqualTo(2);
+            assertThat(turn.size()).isLessThanOrEqualTo(2);
             calls(1, 0, 1_000);
         }
-        projectionCallSizer.recordDuration(1, 1, micros(2_000));
-        projectionCallSizer.recordDuration(1, 1, micros(4_000));
-        projectionCallSizer.recordDuration(1, 1, micros(8_000));
+        turn.recordDuration(1, 1, micros(2_000));
+        turn.recordDuration(1, 1, micros(4_000));
+        turn.recordDuration(1, 1, micros(8_000));
         calls(40, 0, 1_000);
-        assertThat(projectionCallSizer.size()).isLessThanOrEqualTo(2);
+        assertThat(turn.size()).isLessThanOrEqualTo(2);
     }
 
     private void calls(int number, int call, int each) {
         for (int i = 0; i < number; i++) {
-            projectionCallSizer.recordDuration(
-                    projectionCallSizer.size(),
-                    projectionCallSizer.size(),
-                    micros(call + projectionCallSizer.size() * each));
+            turn.recordDuration(turn.size(), turn.size(), micros(call + turn.size() * each));
         }
     }
 
