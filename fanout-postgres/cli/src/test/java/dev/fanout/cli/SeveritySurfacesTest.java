@@ -68,7 +68,10 @@ class SeveritySurfacesTest {
 
     @Test
     void every_kind_has_its_catalogued_severity() throws Exception {
-        open(builder()).start();
+        // The pruner's first pass ends every report of a hold that does not exist.
+        open(builder()).report(ProblemKind.HISTORY_HELD.problem("x", "a cause", "a remedy"), Duration.ofHours(1));
+        fanout.start();
+        until(() -> database.number("select count(*) from fanout.problem") == 0);
         for (Severity severity : Severity.values()) {
             List<Problem> problems =
                     new ArrayList<>(List.of(new Problem("own_kind", "x", severity, "cause", "remedy")));
