@@ -159,10 +159,14 @@ public final class PostgresOutbox implements Outbox {
 
     private Publication publishBatch(Request request, Frontier scanFrom, LaneSettings settings) {
         boolean numbered = settings.isNumbered();
+        boolean perRecord = numbered || request.withEvents();
         // Readers resume from a tenant sequence number. If a crash reassigned it, they would skip an event.
         List<String> names = numbered
                 ? List.of("log/begin-publication", "log/publish-numbered", "log/end-publication", "jdbc/commit-durably")
-                : List.of("log/begin-publication", "log/publish", "log/end-publication");
+                : List.of(
+                        "log/begin-publication",
+                        perRecord ? "log/publish" : "log/publish-positions",
+                        "log/end-publication");
         Set<String> suppressedTenants = new HashSet<>();
         Publication publication =
                 transactions.run("publishing", request.lease(), (connection, opening, openingResults) -> {
@@ -174,11 +178,13 @@ public final class PostgresOutbox implements Outbox {
                                 .set("limit", request.limit())
                                 .set("missing_lows", lows(scanFrom))
                                 .set("missing_highs", highs(scanFrom))
-                                .set("repartitioned_streams", settings.repartitionedStreams())
-                                .set("byte_limit", request.bytes())
-                                .set("with_events", request.withEvents());
+                                .set("repartitioned_streams", settings.repartitionedStreams());
+                        if (perRecord) {
+                            parameters.set("byte_limit", request.bytes()).set("with_events", request.withEvents());
+                        }
                         bindEnd(request, parameters, connection);
-                        return publication(call.results().skip(skipped).rows(), numbered, suppressedTenants);
+                        ResultSet rows = call.results().skip(skipped).rows();
+                        return perRecord ? publication(rows, numbered, suppressedTenants) : positions(rows);
                     }
                 });
         tenantNotifications.add(suppressedTenants);
@@ -237,6 +243,22 @@ public final class PostgresOutbox implements Outbox {
                 if (numbered) {
                     Optional.ofNullable(rows.getString(deferredTenant)).ifPresent(suppressedTenants::add);
                 }
+            }
+        }
+        placed.sort(Comparator.comparingLong(Placed::id));
+        return new Publication(placed, running, next);
+    }
+
+    private static Publication positions(ResultSet rows) throws SQLException {
+        rows.next();
+        long running = rows.getLong("running");
+        long next = rows.getLong("next");
+        List<Placed> placed = new ArrayList<>();
+        for (boolean more = rows.getObject("stream") != null; more; more = rows.next()) {
+            StreamPartition at = new StreamPartition(rows.getInt("stream"), rows.getInt("partition"));
+            long position = rows.getLong("position");
+            for (long id : (Long[]) rows.getArray("outbox_id").getArray()) {
+                placed.add(new Placed(id, at, position++, Optional.empty()));
             }
         }
         placed.sort(Comparator.comparingLong(Placed::id));

@@ -1,4 +1,4 @@
--- The leading result columns of both publish statements.
+-- The leading result columns of the publish statements.
 -- Requires: s, the row of seen; p, a row of placed
 s.running,
        s.xmax + ((pg_catalog.age('3'::xid)::bigint + 3 - s.xmax) & 4294967295) as next,

@@ -1,4 +1,4 @@
--- Joins the event and its entity for event-columns.sql in both publish statements.
+-- Joins the event and its entity for event-columns.sql in publish.sql and publish-numbered.sql.
 -- Requires: p, a row of placed
 -- LATERAL .. LIMIT 1 leaves a probe per row as the only plan, whatever the statistics say.
 left join lateral (select * from ${schema}.event v where v.seq = p.event_seq and :with_events limit 1) e on true

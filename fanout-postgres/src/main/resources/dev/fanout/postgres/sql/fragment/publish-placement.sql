@@ -1,4 +1,4 @@
--- The common table expressions of both publish statements: removes a lane's visible rows from the outbox, assigns their
+-- The common table expressions of the publish statements: removes a lane's visible rows from the outbox, assigns their
 -- log positions (placed), and reads the snapshot's bounds (seen).
 -- The delete uses the ctids of the selected rows. That needs no second index search, is not slowed by dead rows (a join grew
 -- from 54 to 259 ms under 240,000), and has only one possible plan (a range read the whole backlog each time where statistics

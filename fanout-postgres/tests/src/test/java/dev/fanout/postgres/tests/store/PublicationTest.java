@@ -20,6 +20,7 @@ import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -424,5 +425,35 @@ class PublicationTest {
 
     private List<LogRecord> read(StreamPartition partition, long from, int limit, long bytes) {
         return parts.log.read(partition, from, limit, bytes, Duration.ZERO).records();
+    }
+
+    @Test
+    void a_batch_without_events_reports_the_positions_that_the_log_holds() throws Exception {
+        Outbox.Request request =
+                new Outbox.Request(lease, 0, Frontier.START, false, true, 4096, 4 << 20, false, Map.of(), false);
+        List<String> reported = new ArrayList<>();
+        List<String> appended = new ArrayList<>();
+        for (int batch = 0; batch < 7; batch++) {
+            String[] ids = {"a0", "b1", "c1", "a0", "d0", "b1", "e1", "f1", "a0", "g1"};
+            appended.addAll(List.of(ids));
+            parts.append(pool, ids);
+            for (Placed row : parts.outbox.publish(request).placed()) {
+                reported.add(read(row.at(), row.position(), 1, 1)
+                        .get(0)
+                        .event()
+                        .entity()
+                        .id());
+                assertThat(row.id()).isEqualTo(reported.size());
+            }
+        }
+        assertThat(reported).isEqualTo(appended);
+
+        try (Connection open = database.connect()) {
+            open.setAutoCommit(false);
+            parts.append(open, "late0");
+            Publication empty = parts.outbox.publish(request);
+            assertThat(empty.placed()).isEmpty();
+            assertThat(xid(open)).isGreaterThanOrEqualTo(empty.running()).isLessThan(empty.next());
+        }
     }
 }
