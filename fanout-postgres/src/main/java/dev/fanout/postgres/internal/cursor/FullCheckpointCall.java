@@ -36,6 +36,10 @@ import java.util.function.Predicate;
  */
 final class FullCheckpointCall {
 
+    interface Binder {
+        void bind(Parameters parameters) throws SQLException;
+    }
+
     private final StoreContext storeContext;
     private final Advance checkpoint;
     private final MultiCheckpointCall cursor;
@@ -67,25 +71,24 @@ final class FullCheckpointCall {
     /**
      * Sends the statements and checks their results, starting with the fence.
      *
-     * @param opening the name of the statement to send first
-     * @param openingParameters its parameters
-     * @param openingResults the number of results that it returns
+     * @param opening the names of the statements to send first
+     * @param firstResults the number of results of the first; each other has one
      */
-    void run(Connection connection, String opening, List<String> openingParameters, int openingResults)
+    void run(Connection connection, List<String> opening, Binder openingParameters, int firstResults)
             throws SQLException {
         List<String> names = names(opening);
         try (NamedStatement call = storeContext.prepare(connection, names.toArray(String[]::new))) {
-            bind(connection, call, openingParameters);
+            openingParameters.bind(call);
+            bind(connection, call);
             MultiResults results = confirmed.isEmpty()
                     ? call.results()
                     : PipelinedTransactions.translateFailures(checkpoint.lease(), call::results);
-            checkResults(results.skip(openingResults - 1), names);
+            checkResults(results.skip(firstResults - 1), names);
         }
     }
 
-    private List<String> names(String opening) {
-        List<String> names = new ArrayList<>();
-        names.add(opening);
+    private List<String> names(List<String> opening) {
+        List<String> names = new ArrayList<>(opening);
         addIf(recordsLoss(), "cursor/mark-rebuild", names);
         names.add("cursor/advance-one");
         addIf(!confirmed.isEmpty(), "cursor/assert-gates", names);
@@ -131,11 +134,7 @@ final class FullCheckpointCall {
         }
     }
 
-    private void bind(Connection connection, NamedStatement parameters, List<String> openingParameters)
-            throws SQLException {
-        for (String parameter : openingParameters) {
-            parameters.add(parameter);
-        }
+    private void bind(Connection connection, NamedStatement parameters) throws SQLException {
         if (recordsLoss()) {
             parameters.add(checkpoint.attachment().no());
         }

@@ -53,7 +53,7 @@ final class GroupCommitCheckpointWriter {
             // A failed confirmation aborts the transaction, so it shares none.
             transactions.run("advancing " + checkpoint.attachment().child(), (connection, opening, results) -> {
                 new FullCheckpointCall(storeContext, checkpoint)
-                        .run(connection, opening, List.of(storeContext.idleTimeout()), results);
+                        .run(connection, List.of(opening), call -> call.add(storeContext.idleTimeout()), results);
                 return checkpoint;
             });
             return;

@@ -196,8 +196,10 @@ public final class PostgresCursors implements Cursors<Connection> {
     public void advance(Advance advance) {
         if (GateCommits.isGateCommit(advance)) {
             connectionRunner.transaction("raising a gate", connection -> {
-                new GateCommitCall(storeContext, advance)
-                        .run(connection, "jdbc/begin-engine", List.of(storeContext.idleTimeout()));
+                try (NamedStatement begin = statements.prepare(connection, "cursor/begin-delivery")) {
+                    begin.add(storeContext.idleTimeout()).add(0);
+                    DeliverySession.of(begin.results().skip(1).rows()).end(storeContext, connection, advance, false);
+                }
                 return advance;
             });
             return;
@@ -212,7 +214,7 @@ public final class PostgresCursors implements Cursors<Connection> {
         }
         connectionRunner.transaction("advancing " + advance.attachment().child(), connection -> {
             new FullCheckpointCall(storeContext, advance)
-                    .run(connection, "jdbc/begin-engine", List.of(storeContext.idleTimeout()), 2);
+                    .run(connection, List.of("jdbc/begin-engine"), call -> call.add(storeContext.idleTimeout()), 2);
             return advance;
         });
     }
@@ -281,6 +283,7 @@ public final class PostgresCursors implements Cursors<Connection> {
         DeadlockGuard guard = new DeadlockGuard(storeContext, platform, connection, cancel);
         used.set(guard);
         boolean serial = delivery.serial();
+        DeliverySession session;
         try (NamedStatement begin = serial
                 ? statements.prepare(connection, "cursor/begin-delivery", "cursor/try-turn")
                 : statements.prepare(connection, "cursor/begin-delivery")) {
@@ -290,16 +293,13 @@ public final class PostgresCursors implements Cursors<Connection> {
                 begin.add(child);
             }
             var results = begin.results();
-            ResultSet session = results.skip(1).rows();
-            session.next();
-            int backend = session.getInt(1);
-            long deadlockTimeout = session.getLong(2);
+            session = DeliverySession.of(results.skip(1).rows());
             if (serial && results.skip(1).number() == 0) {
                 awaitTurn(child, connection, limit);
             }
             Long pausedUntil = sharingPausedUntil.get(child);
             if (pausedUntil == null || platform.nanoTime() - pausedUntil >= 0) {
-                guard.begin(backend, deadlockTimeout);
+                guard.begin(session.backend(), session.deadlockMillis());
             }
         }
         Duration handlerTimeout = timeoutOf(delivery);
@@ -310,7 +310,8 @@ public final class PostgresCursors implements Cursors<Connection> {
                 .plus(storeContext.settings().leaseLength());
         try (TransactionKeepAlive keepAlive = TransactionKeepAlive.start(storeContext, platform, connection, longest);
                 guard) {
-            InterceptorManagedTransaction.Steps steps = steps(connection, limit, cancel, keepAlive, guard, delivery);
+            InterceptorManagedTransaction.Steps steps =
+                    steps(connection, session, limit, cancel, keepAlive, guard, delivery);
             if (interceptor == null) {
                 steps.work(new NoCommitConnectionProxy(connection, guard).proxy());
                 steps.beforeCommit();
@@ -343,6 +344,7 @@ public final class PostgresCursors implements Cursors<Connection> {
 
     private InterceptorManagedTransaction.Steps steps(
             Connection connection,
+            DeliverySession session,
             NetworkTimeout limit,
             BackendCancel cancel,
             TransactionKeepAlive keepAlive,
@@ -359,7 +361,7 @@ public final class PostgresCursors implements Cursors<Connection> {
             @Override
             public void beforeCommit() {
                 if (!GateCommits.isGateCommit(Objects.requireNonNull(advance))) {
-                    writeCheckpoint(connection, limit, keepAlive, advance, timeoutOf(delivery));
+                    writeCheckpoint(connection, session, limit, keepAlive, advance, timeoutOf(delivery));
                 }
                 guard.close();
                 if (guard.hasConflict()) {
@@ -372,7 +374,7 @@ public final class PostgresCursors implements Cursors<Connection> {
             @Override
             public void commit(Connection tx) throws SQLException {
                 if (GateCommits.isGateCommit(Objects.requireNonNull(advance))) {
-                    writeCheckpoint(tx, limit, keepAlive, advance, timeoutOf(delivery));
+                    writeCheckpoint(tx, session, limit, keepAlive, advance, timeoutOf(delivery));
                 }
                 tx.commit(); // After a gate commit, the driver sends nothing.
             }
@@ -386,22 +388,18 @@ public final class PostgresCursors implements Cursors<Connection> {
 
     private void writeCheckpoint(
             Connection connection,
+            DeliverySession session,
             NetworkTimeout limit,
             TransactionKeepAlive keepAlive,
             Advance advance,
             Duration timeout) {
         keepAlive.close();
         boolean hasCallbacks = interceptor != null && interceptor.hasCommitCallbacks();
-        List<String> parameters = List.of(String.valueOf(hasCallbacks), storeContext.idleTimeout());
         boolean wasClosed = false;
         try {
             wasClosed = keepAlive.hasFailed() || connection.isClosed();
             limit.useForEngine();
-            if (GateCommits.isGateCommit(advance)) {
-                new GateCommitCall(storeContext, advance).run(connection, "cursor/end-delivery", parameters);
-            } else {
-                new FullCheckpointCall(storeContext, advance).run(connection, "cursor/end-delivery", parameters, 4);
-            }
+            session.end(storeContext, connection, advance, hasCallbacks);
         } catch (SQLException e) {
             throw translateFailure(e, wasClosed, keepAlive, timeout);
         }

@@ -11,11 +11,11 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /** A pool whose connections change the text of each statement on its way to the server. */
-final class ChangedStatements {
+public final class ChangedStatements {
 
     private ChangedStatements() {}
 
-    static DataSource of(DataSource pool, UnaryOperator<String> change) {
+    public static DataSource of(DataSource pool, UnaryOperator<String> change) {
         return proxy(DataSource.class, (proxy, method, arguments) -> {
             Object answer = invoke(method, pool, arguments);
             return answer instanceof Connection connection ? changing(connection, change) : answer;
