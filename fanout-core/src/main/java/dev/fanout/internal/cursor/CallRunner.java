@@ -156,7 +156,7 @@ final class CallRunner {
                     checkpointWanted.set(true);
                     return;
                 }
-                if (result.failure() != null || call.isRetry() || !scheduler.isDeferring() || reader.wantsMore()) {
+                if (result.failure() != null || call.isRetry() || needsStep()) {
                     handle.signal();
                 }
             }
@@ -164,6 +164,13 @@ final class CallRunner {
             activeThreads.decrementAndGet();
             handle.signal();
         }
+    }
+
+    /** Returns whether the worker has a checkpoint to schedule, a page to read, or a thread to start beside this one. */
+    private boolean needsStep() {
+        return !scheduler.isDeferring()
+                || reader.wantsMore()
+                || (activeThreads.get() < mode.target().threads() && window.callable() > 1);
     }
 
     private DeliveryResult deliverOrFail(Call call) {

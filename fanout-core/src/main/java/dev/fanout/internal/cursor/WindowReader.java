@@ -82,6 +82,9 @@ final class WindowReader {
     private long firstSeenEnd = Long.MAX_VALUE;
     private volatile @Nullable Deadline sleep;
 
+    /** Whether the last step found nothing left to read. A publication then signals the worker. */
+    private volatile boolean exhausted;
+
     WindowReader(
             OwnedPartition partition,
             PartitionReader log,
@@ -136,9 +139,9 @@ final class WindowReader {
         return hasTenants && dispatcher.isSlow() && !log.source().needsVerification();
     }
 
-    /** Returns whether the window has room, or too few entities. Any thread may call this. */
+    /** Returns whether records are left, and the window has room or too few entities. Any thread may call this. */
     boolean wantsMore() {
-        return window.load() <= HALF_FULL || dispatcher.isStarved();
+        return !exhausted && (window.load() <= HALF_FULL || dispatcher.isStarved());
     }
 
     /** Returns whether another thread is reading the next page of a backlog. */
@@ -152,6 +155,7 @@ final class WindowReader {
      * @param wasDrained {@link #isDrained} before this step. A rebuild stores its progress between two pages
      */
     NextStep fill(boolean wasDrained) {
+        exhausted = false;
         long position = cursor.cursor().position();
         front = Math.max(front, position);
         log.forgetBefore(position);
@@ -293,6 +297,7 @@ final class WindowReader {
                 return NextStep.after(length);
             }
             long readable = log.firstReadable(front);
+            exhausted = readable <= front && skipped.size() == 0;
             return readable > front && (passGap(readable) || cursor.position() > front)
                     ? NextStep.NOW
                     : NextStep.ON_SIGNAL;
