@@ -200,8 +200,7 @@ final class CursorCheckpointer {
     /** Prepares a commit of only the gate of the call's entity. Thread-safe. */
     CommitBuilder prepareGate(Call call) {
         long entity = call.slots().get(0).record().entityNo();
-        List<LogRecord> ends = window.pageEnds(call.slots());
-        Optional<LogRecord> toVerify = log.findUndone(ends).or(() -> last(ends));
+        Optional<LogRecord> toVerify = window.toVerify(call, log::findUndone);
         return outcomes -> {
             long newest = call.slots().get(Math.max(0, outcomes.size() - 1)).version();
             Map<Long, Long> raised = outcomes.isEmpty() ? Map.of() : Map.of(entity, newest);

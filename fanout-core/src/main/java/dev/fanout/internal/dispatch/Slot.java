@@ -17,6 +17,9 @@ public final class Slot {
     /** The records that were read together. */
     public static final class Page {
         volatile boolean succeeded;
+
+        /** Whether the log still held the window's other pages after this one was read. */
+        volatile boolean verified;
     }
 
     /** Why the event was admitted. */

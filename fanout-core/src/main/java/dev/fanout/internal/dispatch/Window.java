@@ -14,12 +14,13 @@ import dev.fanout.spi.Cursors.Parking;
 import dev.fanout.spi.LogRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.LongBinaryOperator;
 
 /**
@@ -46,8 +47,8 @@ public final class Window {
     private final boolean latestOnly;
     private final Map<Long, EntityQueue> entities = new HashMap<>();
 
-    /** The log positions of all slots. */
-    private final Set<Long> positions = new HashSet<>();
+    /** The slots that come from the log, by position. */
+    private final Map<Long, Slot> positions = new HashMap<>();
 
     private final SettledRanges ahead = new SettledRanges();
     private final List<Slot> unsaved = new ArrayList<>();
@@ -73,7 +74,7 @@ public final class Window {
     /** Returns the records that are neither in the window nor settled. */
     public synchronized List<LogRecord> unknown(List<LogRecord> records) {
         return records.stream()
-                .filter(one -> !positions.contains(one.position()) && ahead.containing(one.position()) == null)
+                .filter(one -> !positions.containsKey(one.position()) && ahead.containing(one.position()) == null)
                 .toList();
     }
 
@@ -116,7 +117,7 @@ public final class Window {
         if (slot.isRedelivery()) {
             entity.redeliveredVersion = Math.max(entity.redeliveredVersion, slot.version());
         } else {
-            positions.add(slot.record.position());
+            positions.put(slot.record.position(), slot);
             highestPosition = Math.max(highestPosition, slot.record.position());
         }
         count(entity, slot, 1);
@@ -335,6 +336,28 @@ public final class Window {
         List<Slot> slots = new ArrayList<>(unsaved);
         call.forEach(slot -> slot.forEach(slots::add));
         return CheckpointContent.pageEnds(slots);
+    }
+
+    /**
+     * Returns the record that the log must hold when a call of one entity commits its gate. That is the call's last one, or
+     * else one that a crash has undone. A crash loses only the latest publications, so pages that the log has held together
+     * need no second check. {@code findUndone} therefore runs for a page's first calls only, and outside the lock.
+     */
+    public Optional<LogRecord> toVerify(Call call, Function<List<LogRecord>, Optional<LogRecord>> findUndone) {
+        Optional<Slot> last =
+                call.slots.stream().filter(slot -> !slot.isRedelivery()).reduce((earlier, later) -> later);
+        if (last.isPresent() && !last.get().page.verified) {
+            List<Slot> held;
+            synchronized (this) {
+                held = List.copyOf(positions.values());
+            }
+            Optional<LogRecord> undone = findUndone.apply(CheckpointContent.pageEnds(held));
+            if (undone.isPresent()) {
+                return undone;
+            }
+            held.forEach(slot -> slot.page.verified = true);
+        }
+        return last.map(Slot::record);
     }
 
     /**

@@ -155,7 +155,7 @@ public final class PartitionReader {
     }
 
     /**
-     * Finds the end of an earlier page that the log no longer holds. The store verifies only one record. If a server crash
+     * Finds the end of a page that the log no longer holds. The store verifies only one record. If a server crash
      * undid a publication between two reads, the last record is valid, but undelivered events may hold the positions of
      * the earlier page.
      */
@@ -163,13 +163,12 @@ public final class PartitionReader {
         if (pageEnds.size() < 2 || source.needsVerification() || logCache.isOneRun(partition, pageEnds)) {
             return Optional.empty();
         }
-        List<LogRecord> earlier = pageEnds.subList(0, pageEnds.size() - 1);
         boolean intact = probes.get()
-                .filter(stored -> stored.containsAll(partition, earlier))
+                .filter(stored -> stored.containsAll(partition, pageEnds))
                 .isPresent();
         return intact
                 ? Optional.empty()
-                : earlier.stream().filter(this::isUndone).findFirst();
+                : pageEnds.stream().filter(this::isUndone).findFirst();
     }
 
     /** Returns whether a crash has undone a record's publication. One that retention has removed is not undone. */

@@ -10,8 +10,10 @@ import dev.fanout.spi.Cursors.Aside;
 import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.LogRecord;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Specifies which events get a call, and what a checkpoint stores. "b2" is version 2 of entity b. */
@@ -140,5 +142,42 @@ class WindowTest {
 
         assertThat(window.retryLoad()).isPositive();
         assertThat(window.load()).isZero();
+    }
+
+    @Test
+    void gate_commits_verify_their_own_record_and_query_the_log_once_per_page() {
+        List<List<LogRecord>> queries = new ArrayList<>();
+        List<LogRecord> log = new ArrayList<>(partition.admit("a1", "b1"));
+        log.addAll(partition.admit("c1", "d1"));
+
+        for (int position = 0; position < 6; position++) {
+            Call call = partition.take();
+            assertThat(window.toVerify(call, ends -> {
+                        queries.add(ends);
+                        return Optional.empty();
+                    }))
+                    .contains(log.get(position));
+            partition.succeed(call);
+            if (position == 1) {
+                partition.checkpoint();
+                log.addAll(partition.admit("e1", "f1"));
+            }
+        }
+
+        assertThat(queries).containsExactly(List.of(log.get(1), log.get(3)), List.of(log.get(3), log.get(5)));
+    }
+
+    @Test
+    void an_undone_page_fails_every_later_gate_commit_even_while_its_own_call_runs() {
+        LogRecord undone = partition.admit("a1").get(0);
+        assertThat(window.toVerify(partition.take(), ends -> Optional.empty())).contains(undone);
+        partition.admit("b1");
+        Call later = partition.take();
+
+        for (int attempt = 0; attempt < 2; attempt++) {
+            assertThat(window.toVerify(
+                            later, ends -> ends.stream().filter(undone::equals).findAny()))
+                    .contains(undone);
+        }
     }
 }

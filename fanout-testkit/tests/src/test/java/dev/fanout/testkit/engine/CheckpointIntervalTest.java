@@ -206,6 +206,37 @@ class CheckpointIntervalTest extends VirtualScene {
         assertThat(deliveries.versionsOf("overwritten")).containsExactly(1L);
     }
 
+    /** Likewise, but the undone record needs no call, so only the next page's transaction can notice. */
+    @Test
+    void a_gate_commit_does_not_pass_an_event_in_an_undone_page() throws Exception {
+        List<LogRecord> undone = new ArrayList<>();
+        Store<MemoryTransaction> store = new ReadingStore<>(connect(), (log, partition, from, limit, bytes, delay) -> {
+            Log.Slab slab = log.read(partition, from, limit, bytes, delay);
+            if (from != 20 || slab.records().size() < 2 || !undone.isEmpty()) {
+                return slab;
+            }
+            LogRecord applied =
+                    log.read(partition, 0, 1, bytes, delay).records().get(0);
+            undone.add(new LogRecord(20, applied.committedAt(), applied.entityNo(), applied.size(), applied.event()));
+            return new Log.Slab(undone, slab.dueIn());
+        });
+        Fanout<MemoryTransaction> relay = start(Fanout.builder(connect()).stream(
+                        "assets", s -> s.entities("asset").partitions(1))
+                .build());
+        start(node(
+                store,
+                HOURLY,
+                child -> child.transactional(deliveries.inTransaction()).transactionPerEvent()));
+        deferring(relay);
+
+        append(relay, "overwritten", "overwritten");
+        time.pass(MINUTE);
+
+        assertThat(deliveries.versionsOf("overwritten"))
+                .as("the first call is rolled back")
+                .containsExactly(2L, 1L, 2L);
+    }
+
     private final class Resettable implements Projection {
         @Override
         public Outcome apply(Event event) {
