@@ -145,6 +145,10 @@ final class InsertApplication implements InsertWorkload.Source, AutoCloseable {
         return workload.rate(window, this);
     }
 
+    double rate(long events) {
+        return workload.rate(events, this);
+    }
+
     double addedRoundTrips() {
         return workload.addedRoundTrips();
     }

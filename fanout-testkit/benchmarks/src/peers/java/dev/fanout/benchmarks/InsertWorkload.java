@@ -73,6 +73,10 @@ final class InsertWorkload implements AutoCloseable {
     double rate(Duration window, Source source) {
         long events =
                 Math.max(SMALLEST_BACKLOG, Math.round(lastRates.getOrDefault(source, 0.0) * window.toMillis() / 1000));
+        return rate(events, source);
+    }
+
+    double rate(long events, Source source) {
         run(events, source);
         double rate = (events - 1) * 1e9 / (last.nanos - first.nanos);
         lastRates.put(source, rate);

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.benchmarks;
 
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.DoubleSupplier;
 
 /** Compares transactional handlers with hand-written code, Spring Modulith and another build, on a local and a remote database. */
@@ -14,7 +17,12 @@ final class TransactionsFigure implements Figure {
 
     private static final String LOCAL = "transactions.local.";
     private static final String REMOTE = "transactions.remote.";
-    private static final String AT_COMMIT = "fanout.publish=at-commit";
+    private static final String FIRST = "transactions.first.";
+    private static final int WARM_UP_BACKLOGS = 20;
+    private static final int WARM_UP_BACKLOG = 5_000;
+
+    /** A handler in a library's process. */
+    private record Handler(InsertProcess process, Class<?> type) {}
 
     @Override
     public String name() {
@@ -23,104 +31,115 @@ final class TransactionsFigure implements Figure {
 
     @Override
     public void measure(Bench bench) {
-        // The remote rounds come first, because they depend less on how much the JVM has compiled.
-        bench.attempt("remote transactions per event", () -> perEvent(bench, true));
-        bench.attempt("local transactions per event", () -> perEvent(bench, false));
-        bench.attempt("shared transactions", () -> shared(bench));
+        String applications = System.getProperty("bench.startup.applications", "");
+        Duration window = bench.form().measured();
+        // Without a baseline, the ratios to it show the noise.
+        try (InsertProcess fanout = new InsertProcess(InsertProcess.classPath(""), window);
+                InsertProcess baseline =
+                        new InsertProcess(InsertProcess.classPath(System.getProperty("bench.baseline", "")), window);
+                InsertProcess modulith1 = new InsertProcess(InsertProcess.classPath(""), window);
+                InsertProcess modulith2 = applications.isBlank()
+                        ? null
+                        : new InsertProcess(InsertProcess.newerModulith(Path.of(applications)), window)) {
+            Map<String, Handler> eight = pair(fanout, baseline, InsertApplication.EightThreads.class);
+            eight.put("modulith1", new Handler(modulith1, InsertApplication.Modulith.class));
+            if (modulith2 != null) {
+                eight.put("modulith2", new Handler(modulith2, InsertApplication.Modulith.class));
+            }
+            warmUp(bench, eight);
+            for (String place : List.of(LOCAL, REMOTE)) {
+                bench.attempt(place + "rates", () -> {
+                    rates(bench, place + "eight.", eight, 8);
+                    rates(bench, place + "one.", pair(fanout, baseline, InsertApplication.OneThread.class), 1);
+                    rates(bench, place + "shared.", pair(fanout, baseline, InsertApplication.Shared.class), 0);
+                });
+            }
+        }
+        bench.attempt("round trips and requests", () -> requests(bench));
     }
 
-    private static void perEvent(Bench bench, boolean remote) throws SQLException {
-        String prefix = remote ? REMOTE : LOCAL;
-        Duration window = window(bench);
+    private static Map<String, Handler> pair(InsertProcess fanout, InsertProcess baseline, Class<?> type) {
+        return new TreeMap<>(Map.of("fanout", new Handler(fanout, type), "baseline", new Handler(baseline, type)));
+    }
+
+    /** Reports the rate of each JVM's first backlog, and delivers more until its code is compiled. */
+    private static void warmUp(Bench bench, Map<String, Handler> handlers) {
+        handlers.forEach((name, handler) -> {
+            try (DistantDatabase database = new DistantDatabase(bench, false)) {
+                for (int i = 0; i < WARM_UP_BACKLOGS; i++) {
+                    double rate = handler.process().rate(handler.type(), database.url(), WARM_UP_BACKLOG);
+                    if (i == 0) {
+                        bench.figures().add(FIRST + name, rate, "events/s");
+                    }
+                }
+                handler.process().closeApplications();
+            }
+        });
+    }
+
+    /** Compares handlers on new databases, and unless {@code threads} is 0, code by hand on that many threads. */
+    private static void rates(Bench bench, String prefix, Map<String, Handler> handlers, int threads)
+            throws SQLException {
+        boolean remote = prefix.startsWith(REMOTE);
+        List<DistantDatabase> databases = new ArrayList<>();
         try (DistantDatabase ofHand = new DistantDatabase(bench, remote);
-                DistantDatabase ofOne = new DistantDatabase(bench, remote);
-                DistantDatabase ofEight = new DistantDatabase(bench, remote);
-                DistantDatabase ofModulith = new DistantDatabase(bench, remote);
-                InsertWorkload hand = ofHand.workload();
-                InsertApplication one =
-                        new InsertApplication(InsertApplication.OneThread.class, ofOne.workload(), AT_COMMIT);
-                InsertApplication eight =
-                        new InsertApplication(InsertApplication.EightThreads.class, ofEight.workload(), AT_COMMIT);
+                InsertWorkload hand = ofHand.workload()) {
+            Map<String, DoubleSupplier> ways = new LinkedHashMap<>();
+            handlers.forEach((name, handler) -> {
+                DistantDatabase database = new DistantDatabase(bench, remote);
+                databases.add(database);
+                ways.put(name, () -> handler.process().rate(handler.type(), database.url(), 0));
+            });
+            if (threads > 0) {
+                hand.pool().setConnectionInitSql(Sql.named("transactions-commit-asynchronously"));
+                ways.put("hand", () -> hand.rate(shortWindow(bench), new HandTransactions(hand, threads, false)));
+                ways.put("pipelined", () -> hand.rate(shortWindow(bench), new HandTransactions(hand, threads, true)));
+            }
+            compare(bench, prefix, "events/s", ways);
+        } finally {
+            handlers.values().forEach(handler -> handler.process().closeApplications());
+            databases.forEach(DistantDatabase::close);
+        }
+    }
+
+    /** Runs in this JVM, whose proxy counts the round trips. */
+    private static void requests(Bench bench) throws SQLException {
+        Duration window = shortWindow(bench);
+        try (DistantDatabase ofFanout = new DistantDatabase(bench, true);
+                DistantDatabase ofModulith = new DistantDatabase(bench, true);
+                InsertApplication fanout = new InsertApplication(
+                        InsertApplication.EightThreads.class, ofFanout.workload(), "fanout.publish=at-commit");
                 InsertApplication modulith =
                         new InsertApplication(InsertApplication.Modulith.class, ofModulith.workload())) {
-            hand.pool().setConnectionInitSql(Sql.named("transactions-commit-asynchronously"));
-            Map<String, DoubleSupplier> ways = new LinkedHashMap<>();
-            for (int threads : List.of(1, 8)) {
-                ways.put(
-                        "hand" + threads,
-                        () -> hand.rate(window.dividedBy(2), new HandTransactions(hand, threads, false)));
-                ways.put(
-                        "pipelined" + threads,
-                        () -> hand.rate(window.dividedBy(2), new HandTransactions(hand, threads, true)));
-                ways.put("fanout" + threads, () -> (threads == 1 ? one : eight).rate(window));
-            }
-            ways.put("modulith", () -> modulith.rate(window));
-            Rounds<String> rates = compare(bench, prefix, "events/s", ways);
-            for (int threads : List.of(1, 8)) {
-                ratio(bench, prefix, rates, "fanout" + threads, "hand" + threads);
-                ratio(bench, prefix, rates, "fanout" + threads, "pipelined" + threads);
-            }
-            ratio(bench, prefix, rates, "fanout8", "modulith");
-            bench.figures().add(prefix + "ping", ofHand.roundTripMillis(), "ms");
-            if (remote) {
-                bench.figures().add(prefix + "added.fanout1", one.addedRoundTrips(), "trips/event");
-                bench.figures().add(prefix + "added.fanout8", eight.addedRoundTrips(), "trips/event");
-                bench.figures().add(prefix + "added.modulith", modulith.addedRoundTrips(), "trips/event");
-                Rounds<String> millis = compare(
-                        bench,
-                        prefix + "request.",
-                        "ms",
-                        Map.of(
-                                "fanout",
-                                () -> eight.requestMillis(window.dividedBy(2)),
-                                "modulith",
-                                () -> modulith.requestMillis(window.dividedBy(2))));
-                ratio(bench, prefix + "request.", millis, "fanout", "modulith");
-            }
+            bench.figures().add(REMOTE + "ping", ofFanout.roundTripMillis(), "ms");
+            Map<String, DoubleSupplier> ways = new TreeMap<>();
+            Map.of("fanout", fanout, "modulith1", modulith).forEach((name, application) -> {
+                application.rate(WARM_UP_BACKLOG);
+                bench.figures().add(REMOTE + "added." + name, application.addedRoundTrips(), "trips/event");
+                ways.put(name, () -> application.requestMillis(window));
+            });
+            compare(bench, REMOTE + "request.", "ms", ways);
         }
     }
 
-    /** Both builds get a new JVM, so that neither is warmer. Without a baseline, the ratio shows the noise. */
-    private static void shared(Bench bench) throws SQLException {
-        String checkout = System.getProperty("bench.baseline", "");
-        String other = checkout.isBlank() ? "itself" : "baseline";
-        try (DistantDatabase remote = new DistantDatabase(bench, true);
-                DistantDatabase otherRemote = new DistantDatabase(bench, true);
-                DistantDatabase local = new DistantDatabase(bench, false);
-                DistantDatabase otherLocal = new DistantDatabase(bench, false);
-                SharedTransactionsProcess current = new SharedTransactionsProcess("", window(bench));
-                SharedTransactionsProcess baseline = new SharedTransactionsProcess(checkout, window(bench))) {
-            for (String prefix : List.of(REMOTE, LOCAL)) {
-                String url = (prefix.equals(REMOTE) ? remote : local).url();
-                String otherUrl = (prefix.equals(REMOTE) ? otherRemote : otherLocal).url();
-                Rounds<String> rates = compare(
-                        bench,
-                        prefix,
-                        "events/s",
-                        Map.of("shared", () -> current.rate(url), other, () -> baseline.rate(otherUrl)));
-                ratio(bench, prefix, rates, "shared", other);
-            }
-        }
+    private static Duration shortWindow(Bench bench) {
+        return bench.form().measured().dividedBy(4);
     }
 
-    private static Duration window(Bench bench) {
-        return bench.form().measured().multipliedBy(2).dividedBy(5);
-    }
-
-    private static Rounds<String> compare(Bench bench, String prefix, String unit, Map<String, DoubleSupplier> ways)
+    private static void compare(Bench bench, String prefix, String unit, Map<String, DoubleSupplier> ways)
             throws SQLException {
         List<String> names = List.copyOf(ways.keySet());
         Rounds.Measurement<String> measurement =
                 name -> Objects.requireNonNull(ways.get(name)).getAsDouble();
         int count = bench.form().comparison().appendRounds();
-        // The dropped rounds warm up the JVM, and find the sizes of the backlogs.
-        Rounds.alternate((count + 1) / 2, names, measurement);
+        // The dropped rounds warm up the connections, and find the sizes of the backlogs.
+        Rounds.alternate(2, names, measurement);
         Rounds<String> rounds = Rounds.alternate(count, names, measurement);
         names.forEach(name -> bench.figures().add(prefix + name, rounds.median(name), unit));
-        return rounds;
-    }
-
-    private static void ratio(Bench bench, String prefix, Rounds<String> rounds, String way, String beside) {
-        bench.figures().add(prefix + "ratio." + way + "." + beside, rounds.medianRatio(way, beside), "x");
+        for (String name : names) {
+            if (!name.equals("fanout")) {
+                bench.figures().add(prefix + "ratio." + name, rounds.medianRatio("fanout", name), "x");
+            }
+        }
     }
 }
