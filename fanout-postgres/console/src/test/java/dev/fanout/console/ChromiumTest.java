@@ -99,7 +99,7 @@ class ChromiumTest {
         List<Long> applied = new CopyOnWriteArrayList<>();
         AuditedMaps maps = new AuditedMaps();
         try (Fanout<Connection> application = Fanout.builder(
-                                PostgresStore.builder(database.dataSource()).build())
+                                PostgresStore.builder(database.pool(10)).build())
                         .stream("orders", stream -> stream.entities("order").partitions(2))
                         .child(
                                 "shipping",
@@ -126,7 +126,7 @@ class ChromiumTest {
                         .audit("index", maps.audit())
                         .build();
                 Fanout<Connection> undeclared = Fanout.builder(
-                                PostgresStore.builder(database.dataSource()).build())
+                                PostgresStore.builder(database.pool(10)).build())
                         .build();
                 ConsoleServer server = ConsoleServer.start(
                         Console.builder(undeclared)

@@ -304,7 +304,6 @@ final class OrdinaryChanges implements AutoCloseable {
     public void close() {
         logger.detachAppender(errorLog);
         services.close();
-        pool.close();
         address.close();
         standby.close();
         primary.close();

@@ -4,6 +4,7 @@ package dev.fanout.spring.boot.internal.handlers;
 import static dev.fanout.spring.boot.internal.handlers.Applications.engine;
 import static org.awaitility.Awaitility.await;
 
+import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Fanout;
 import dev.fanout.Status.Problem;
 import dev.fanout.spring.boot.FanoutEvent;
@@ -208,14 +209,15 @@ final class Services implements AutoCloseable {
     }
 
     final List<Service> running = new ArrayList<>();
-    private final DataSource dataSource;
+    private final HikariDataSource dataSource;
 
     Services(TestDatabase database) {
         database.execute("drop schema if exists fanout cascade");
-        dataSource = database.dataSource();
+        dataSource = database.pool(30);
     }
 
-    Services(DataSource dataSource) {
+    /** Closing the services also closes this pool. */
+    Services(HikariDataSource dataSource) {
         this.dataSource = dataSource;
     }
 
@@ -259,5 +261,6 @@ final class Services implements AutoCloseable {
     @Override
     public void close() {
         List.copyOf(running).forEach(this::stop);
+        dataSource.close();
     }
 }
