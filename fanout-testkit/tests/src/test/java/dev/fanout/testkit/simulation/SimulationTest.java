@@ -126,7 +126,8 @@ class SimulationTest {
     @Test
     @Tag("long")
     void a_seed_happens_again_exactly() {
-        for (long seed = 0; seed < 10; seed++) {
+        int seeds = Boolean.getBoolean("fewerSeeds") ? 3 : 10;
+        for (long seed = 0; seed < seeds; seed++) {
             assertThat(Simulation.seeded(seed).run())
                     .isEqualTo(Simulation.seeded(seed).run());
         }

@@ -65,7 +65,7 @@ class DeclaredHandlerPropertyTest {
     }
 
     static LongStream seeds() {
-        return seedRange(2);
+        return seedRange(Boolean.getBoolean("fewerSeeds") ? 1 : 2);
     }
 
     static LongStream converseSeeds() {
