@@ -103,6 +103,7 @@ class FullWindowTest extends VirtualScene {
     }
 
     @Test
+    @Tag("slow")
     void a_requeue_by_an_operator_precedes_the_scheduled_retries_of_a_dead_endpoint() {
         Fanout<MemoryTransaction> fanout = node(1);
         fanout.start();

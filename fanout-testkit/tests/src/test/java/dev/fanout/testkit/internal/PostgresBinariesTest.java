@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("long")
+@Tag("slow")
 class PostgresBinariesTest {
 
     private static final Duration LIMIT = Duration.ofMinutes(2);

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 /** A history many times the heap is replayed. The profile {@code volume} says 1,000,000 events and 128 MB. */
 @FanoutTest
 @Tag("long")
+@Tag("slow")
 class RebuildHeapTest {
 
     static final int PARTITIONS = 2;

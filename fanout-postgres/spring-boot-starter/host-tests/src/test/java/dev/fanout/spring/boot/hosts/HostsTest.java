@@ -69,6 +69,7 @@ class HostsTest {
     }
 
     @Test
+    @Tag("slow")
     void the_applications_flyway_keeps_its_custom_location() throws Exception {
         deliver("boot3", "starter-flyway", BASELINE, FROM_ZERO, "--spring.flyway.locations=classpath:db/custom");
 
