@@ -3,6 +3,7 @@ package dev.fanout.spring.boot.transaction;
 
 import dev.fanout.Append;
 import dev.fanout.Appended;
+import dev.fanout.ChildSpec;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutListener;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.BiConsumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import javax.sql.DataSource;
 import org.jooq.DSLContext;
@@ -66,8 +68,22 @@ final class Application implements AutoCloseable {
     }
 
     /** The initial handler gets the id of each event's entity, also for events that were stored before the start. */
-    @SuppressWarnings("unchecked")
     Application(DataSource dataSource, boolean jpa, Duration lease, BiConsumer<Application, String> initialHandler) {
+        this(
+                dataSource,
+                jpa,
+                lease,
+                child -> child,
+                (app, event) -> initialHandler.accept(app, event.entity().id()));
+    }
+
+    @SuppressWarnings("unchecked")
+    Application(
+            DataSource dataSource,
+            boolean jpa,
+            Duration lease,
+            UnaryOperator<ChildSpec<Connection>> options,
+            BiConsumer<Application, Event> initialHandler) {
         this.jpa = jpa;
         Settings settings = Settings.defaults()
                 .leaseLength(lease)
@@ -78,7 +94,7 @@ final class Application implements AutoCloseable {
         FanoutCustomizer declarations = builder -> builder.settings(settings).listener(new Listener()).stream(
                         "orders", stream -> stream.entities("order").partitions(1))
                 .stream("audit", stream -> stream.entities("audit").partitions(1))
-                .child(CHILD, child -> child.of("orders").transactional(new View()));
+                .child(CHILD, child -> options.apply(child.of("orders").transactional(new View())));
         context = new SpringApplicationBuilder(Root.class, Services.class)
                 .web(WebApplicationType.NONE)
                 .registerShutdownHook(false)
@@ -94,7 +110,7 @@ final class Application implements AutoCloseable {
         springAppender = SpringAppender.of(fanout, dataSource, context.getBean(PlatformTransactionManager.class));
         // jOOQ's first statement loads classes for longer than a short lease lets a transaction idle.
         context.getBean(DSLContext.class).fetch("select ?", 1);
-        handler = event -> initialHandler.accept(this, event.entity().id());
+        handler = event -> initialHandler.accept(this, event);
         constructed.countDown();
         fanout.start();
     }
