@@ -28,15 +28,11 @@ record DeliverySession(int backend, long deadlockMillis, String role, String com
      * @param durable whether the commit must be synchronous even without an append
      */
     void end(StoreContext storeContext, Connection connection, Advance advance, boolean durable) throws SQLException {
-        boolean isGate = GateCommits.isGateCommit(advance);
-        long entity = advance.gates().keySet().stream().findFirst().orElse(-1L);
         FullCheckpointCall.Binder closing = call -> call.set("role", role)
                 .set("events_inserted", durable ? -1 : eventsInserted)
                 .set("durable_level", commitLevel.equals("off") ? "on" : commitLevel)
-                .set("idle_timeout", storeContext.idleTimeout())
-                .set("epoch", isGate ? advance.attachment().epoch() : null)
-                .set("entity", entity);
-        if (!isGate) {
+                .set("idle_timeout", storeContext.idleTimeout());
+        if (!GateCommits.isGateCommit(advance)) {
             new FullCheckpointCall(storeContext, advance)
                     .run(connection, List.of("cursor/end-delivery", "cursor/assert-delivery"), closing, 2);
             return;
@@ -45,6 +41,7 @@ record DeliverySession(int backend, long deadlockMillis, String role, String com
             throw new IllegalArgumentException(
                     "a gate commit has one entity, not " + advance.gates().size());
         }
+        long entity = advance.gates().keySet().stream().findFirst().orElse(-1L);
         LogRecord last = advance.last().orElse(null);
         try (NamedStatement call = storeContext.prepare(connection, "cursor/end-delivery", "cursor/commit-gate")) {
             closing.bind(call);

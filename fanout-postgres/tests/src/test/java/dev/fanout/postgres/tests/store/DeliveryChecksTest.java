@@ -50,6 +50,7 @@ class DeliveryChecksTest {
     /** The trigger on the gate records the settings under which the delivery commits. */
     private static final String TABLES = """
             alter database %s set synchronous_commit = local;
+            revoke execute on function pg_advisory_xact_lock(bigint) from public;
             create schema second;
             create table second.event ();
             create table effect ();
@@ -281,6 +282,11 @@ class DeliveryChecksTest {
             String waiting =
                     "select count(*) from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'";
             await().atMost(Engines.PATIENCE).until(() -> failure.isDone() || database.number(waiting) > 0);
+            // A takeover ends only the sessions that lock the lease, so no other may keep the entity's lock.
+            execute(
+                    other,
+                    "select fanout.demand(pg_try_advisory_xact_lock(hashtextextended(epoch, entity_no)), 'P0001',"
+                            + " 'the entity is locked before the lease') from fanout.attachment, fanout.gate");
             other.commit();
             return failure.join();
         }
