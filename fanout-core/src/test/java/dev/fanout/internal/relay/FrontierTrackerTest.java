@@ -42,7 +42,6 @@ class FrontierTrackerTest {
 
     @Test
     @Tag("long")
-    @Tag("slow")
     void so_it_is_with_four_writers() {
         every_committed_row_is_published_once_and_in_order_whatever_the_interleaving("XXYZ", 2, 2, 0);
     }

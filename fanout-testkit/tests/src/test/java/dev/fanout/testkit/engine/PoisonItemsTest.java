@@ -112,7 +112,6 @@ class PoisonItemsTest {
         "50, 30, LIFO, 8, 20",
         "200, 1, FIFO, 1, 90"
     })
-    @Tag("slow")
     void good_items_flow_past_poison_items(int poison, int instances, Policy policy, int concurrency, int seconds) {
         register(instances, policy);
         append("poison", policy == Policy.LIFO ? 0 : poison);

@@ -286,7 +286,6 @@ class FanOutTest {
     }
 
     @Test
-    @Tag("slow")
     void an_event_that_very_many_instances_want_reaches_all_of_them() throws Exception {
         // an answer may take as long as a lease, and these statements write tens of thousands of rows
         Settings patient = Engines.BRISK.leaseLength(Engines.PATIENCE);
