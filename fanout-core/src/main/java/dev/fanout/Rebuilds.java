@@ -55,7 +55,7 @@ public interface Rebuilds<T> {
      * @param child the child's name
      * @param options the options; none for a rebuild in place
      * @return the rebuild
-     * @throws StartRefusedException if the child cannot be rebuilt with these options; nothing was changed
+     * @throws StartRefusedException if the child is detached or cannot be rebuilt with these options; nothing changed
      */
     Rebuild start(String child, Option... options);
 

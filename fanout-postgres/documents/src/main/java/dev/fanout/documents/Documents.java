@@ -359,7 +359,7 @@ public final class Documents {
 
     /**
      * Sets the share of all documents that a refresh may delete without {@linkplain DocumentStream#confirmDeletions
-     * confirmation}. It may always delete up to ten, unless no document would remain.
+     * confirmation}. It may always delete up to ten, unless no document would remain. A refresh by ids has no limit.
      *
      * @param share 0 to 1; the default is 0.1, and 1 never asks
      * @return the definition

@@ -37,8 +37,8 @@ import redis.clients.jedis.exceptions.JedisDataException;
  * own {@link Inventory}, so {@link dev.fanout.Children#verify} can find single lost keys. It is also an {@link AuditedStore},
  * so {@link dev.fanout.ChildSpec#audit()} compares and repairs its values.
  *
- * <p>An oversized value, or a key that is not a hash, parks its entity. Every other error from the server or the client
- * is an outage and parks nothing.
+ * <p>An oversized value, or a key that is not a hash or belongs to another entity, parks its entity. Every other error
+ * from the server or the client is an outage and parks nothing.
  *
  * <p>The sink is thread-safe. It does not close the client.
  */
