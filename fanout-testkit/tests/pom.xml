@@ -59,6 +59,13 @@
   </dependencies>
 
   <profiles>
+    <!-- The testkit's own tests check the binaries that it brings, although .ci/run selects others. -->
+    <profile>
+      <id>long</id>
+      <properties>
+        <surefire.excludedEnvironmentVariables>FANOUT_TEST_POSTGRES_BIN</surefire.excludedEnvironmentVariables>
+      </properties>
+    </profile>
     <!-- seeds beyond the default run's; -Dfanout.seeds=N for another number -->
     <profile>
       <id>soak</id>
