@@ -8,12 +8,11 @@ import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.internal.handlers.InvocableMethod.Role;
+import java.lang.reflect.Method;
 import java.sql.Connection;
+import java.util.stream.Stream;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AliasFor;
-import org.springframework.core.annotation.MergedAnnotations;
-import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
-import org.springframework.util.ReflectionUtils;
 
 /** Translates a {@link FanoutProjection} annotation into the declaration of a child. */
 record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, BeanProjection projection) {
@@ -21,12 +20,13 @@ record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, Bean
     static ProjectionDefinition of(DeclaredBean bean, FanoutProjection annotation) {
         Role role = role(bean, annotation);
         EventRoutes methods = EventRoutes.of(bean, bean.type(), role, ProjectionTarget.interfaceOf(bean.type(), role));
-        ChildSpec<Connection> child = options(bean, annotation, methods);
+        boolean perEvent = sourceOf("transactionPerEvent", bean, annotation).transactionPerEvent();
+        ChildSpec<Connection> child = options(bean, annotation, methods, perEvent);
         boolean rebuildsInPlace = methods.canReset() && !Generations.class.isAssignableFrom(bean.type());
         SkippedErasures erasures = new SkippedErasures(bean, methods, child.name(), rebuildsInPlace);
         BeanProjection projection = BeanProjection.of(new BeanProjection.Declared(bean, role, methods, erasures));
         if (role != Role.TRANSACTIONAL) {
-            if (annotation.transactionPerEvent()) {
+            if (perEvent) {
                 throw bean.refused("transactionPerEvent needs a transactional projection; set transactional = true,"
                         + " or remove transactionPerEvent");
             }
@@ -55,7 +55,8 @@ record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, Bean
                 : Role.PROJECTION;
     }
 
-    private static ChildSpec<Connection> options(DeclaredBean bean, FanoutProjection annotation, EventRoutes methods) {
+    private static ChildSpec<Connection> options(
+            DeclaredBean bean, FanoutProjection annotation, EventRoutes methods, boolean perEvent) {
         ChildSpec<Connection> child = ChildAttributes.named(bean, bean.toString(), "name", annotation.name())
                 .renamedFrom(annotation.renamedFrom())
                 .required("stream", annotation.stream(), ChildSpec::of)
@@ -66,8 +67,8 @@ record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, Bean
                 .concurrency(annotation.concurrency())
                 .optional("filterFunction", annotation.filterFunction(), ChildSpec::filter)
                 .fromBeginning(annotation.fromBeginning())
-                .timeout(timeout(bean, annotation))
-                .transactionPerEvent(annotation.transactionPerEvent())
+                .timeout(sourceOf("timeout", bean, annotation).timeout())
+                .transactionPerEvent(perEvent)
                 .child()
                 .retryTransientFailures(annotation.retryTransientFailures());
         Filter filter = bean.attribute("filter", annotation.filter(), methods::filter);
@@ -75,17 +76,27 @@ record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, Bean
         return annotation.latestOnly() ? child.latestOnly() : child;
     }
 
-    /** Spring 6 would take a composed annotation's unrelated {@code timeout} for this one, even without an alias. */
-    private static String timeout(DeclaredBean bean, FanoutProjection annotation) {
-        var composed = MergedAnnotations.from(bean.type(), SearchStrategy.TYPE_HIERARCHY)
-                .get(FanoutProjection.class)
-                .getMetaSource();
+    /**
+     * Returns the annotation to read an attribute from. Spring 6 would take a composed annotation's unrelated attribute of the
+     * same name, so the merged annotation counts only if the attribute has an alias.
+     */
+    private static FanoutProjection sourceOf(String attribute, DeclaredBean bean, FanoutProjection merged) {
+        var composed = bean.mergedAnnotation(FanoutProjection.class).getMetaSource();
         if (composed == null) {
-            return annotation.timeout();
+            return merged;
         }
-        var own = ReflectionUtils.findMethod(composed.getRoot().getType(), "timeout");
-        return own == null || own.isAnnotationPresent(AliasFor.class)
-                ? annotation.timeout()
-                : composed.getType().getAnnotation(FanoutProjection.class).timeout();
+        boolean hasAlias = composed.getMetaTypes().stream()
+                .flatMap(type -> Stream.of(type.getDeclaredMethods()))
+                .anyMatch(method -> isAliasFor(attribute, method));
+        return hasAlias ? merged : composed.getType().getAnnotation(FanoutProjection.class);
+    }
+
+    private static boolean isAliasFor(String attribute, Method method) {
+        AliasFor alias = method.getAnnotation(AliasFor.class);
+        if (alias == null || alias.annotation() != FanoutProjection.class) {
+            return false;
+        }
+        String target = alias.attribute().isEmpty() ? alias.value() : alias.attribute();
+        return attribute.equals(target.isEmpty() ? method.getName() : target);
     }
 }

@@ -23,6 +23,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.annotation.AliasFor;
 
 @FanoutTest
 class ProjectionAttributesTest {
@@ -59,10 +63,45 @@ class ProjectionAttributesTest {
     @FanoutProjection(name = "composed", stream = "orders")
     @interface ReadModel {
         String timeout() default "not for fanout";
+
+        boolean transactionPerEvent() default true;
     }
 
+    @Retention(RetentionPolicy.RUNTIME)
     @ReadModel
-    static class Composed {
+    @interface Report {}
+
+    @Report
+    static class ComposedTwice extends Plain {}
+
+    static class ComposedOnMethod {
+        @Bean
+        @ReadModel
+        Plain plain() {
+            return new Plain();
+        }
+    }
+
+    @Retention(RetentionPolicy.RUNTIME)
+    @FanoutProjection(name = "aliased", stream = "orders")
+    @interface Limited {
+        @AliasFor(annotation = FanoutProjection.class, attribute = "timeout")
+        String limit() default "";
+
+        @AliasFor(annotation = FanoutProjection.class)
+        boolean transactionPerEvent() default false;
+    }
+
+    @Limited(limit = "soon")
+    static class AliasedTimeout extends Plain {}
+
+    @Limited(transactionPerEvent = true)
+    static class AliasedExternal extends Plain {}
+
+    @ReadModel
+    static class Composed extends Plain {}
+
+    static class Plain {
         @OnEvent("order.placed")
         void on(Event event) {}
     }
@@ -92,17 +131,25 @@ class ProjectionAttributesTest {
                 });
     }
 
-    @Test
-    void a_transaction_per_event_needs_a_transactional_projection(TestDatabase database) {
-        runner(database.pool(6), External.class)
+    @ParameterizedTest
+    @ValueSource(classes = {External.class, AliasedExternal.class})
+    void a_transaction_per_event_needs_a_transactional_projection(Class<?> bean, TestDatabase database) {
+        runner(database.pool(6), bean)
                 .run(context -> assertThat(context)
                         .getFailure()
                         .hasStackTraceContaining("set transactional = true, or remove transactionPerEvent"));
     }
 
     @Test
-    void a_composed_annotation_keeps_its_own_timeout(TestDatabase database) {
-        runner(database.pool(6), Composed.class)
-                .run(context -> assertThat(context).hasNotFailed());
+    void an_alias_sets_the_timeout(TestDatabase database) {
+        runner(database.pool(6), AliasedTimeout.class)
+                .run(context ->
+                        assertThat(context).getFailure().hasStackTraceContaining("correct the attribute timeout"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {Composed.class, ComposedTwice.class, ComposedOnMethod.class})
+    void a_composed_annotation_keeps_its_own_attributes(Class<?> bean, TestDatabase database) {
+        runner(database.pool(6), bean).run(context -> assertThat(context).hasNotFailed());
     }
 }
