@@ -39,12 +39,13 @@
     <module>fanout-postgres/tests</module>
     <module>fanout-core/micrometer</module>
     <module>fanout-postgres/documents</module>
+    <!-- Before the console, or the starter becomes ready later than the command line. -->
+    <module>fanout-core/sinks/opensearch</module>
     <module>fanout-postgres/console</module>
     <!-- Before the command line, whose tests then occupy the second thread while the sinks wait for the starter. -->
     <module>fanout-postgres/spring-boot-starter</module>
     <module>fanout-postgres/cli</module>
     <module>fanout-core/sinks/kafka</module>
-    <module>fanout-core/sinks/opensearch</module>
     <module>fanout-core/sinks/rabbitmq</module>
     <module>fanout-core/sinks/redis</module>
     <module>fanout-testkit/spring-boot</module>

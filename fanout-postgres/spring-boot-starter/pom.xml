@@ -17,9 +17,6 @@
     <maven.install.skip>false</maven.install.skip>
     <maven.deploy.skip>false</maven.deploy.skip>
     <automatic.module.name>dev.fanout.spring.boot</automatic.module.name>
-    <!-- .ci/run sets starter.skipTests, to run the long tests only in its stage long-starter. -->
-    <skipTests>false</skipTests>
-    <starter.skipTests>${skipTests}</starter.skipTests>
     <!-- Boot 3.5's versions replace the parent's. Boot's own dependencies do not converge. -->
     <hibernate.version>6.6.33.Final</hibernate.version>
     <jpa.version>3.1.0</jpa.version>
@@ -279,7 +276,6 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <skipTests>${starter.skipTests}</skipTests>
           <!-- Boot 4's health auto-configuration clashes with Boot 3's. -->
           <classpathDependencyExcludes>
             <exclude>org.springframework.boot:spring-boot-health</exclude>
