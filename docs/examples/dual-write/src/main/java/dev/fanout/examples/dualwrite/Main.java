@@ -39,7 +39,7 @@ public final class Main {
         Files.write(directory.resolve("divergences.csv"), csv(results));
         System.out.println("The chart is " + Files.writeString(directory.resolve("dual-write.svg"), chart));
         if (Boolean.parseBoolean(args[2])) {
-            Path page = Path.of(args[3], "maintainers", "dual-write.md");
+            Path page = Path.of(args[3], "examples", "dual-write", "README.md");
             Files.writeString(page, replaceResults(Files.readString(page), tables));
             Files.writeString(Path.of(args[3], "images", "dual-write.svg"), chart);
         }
