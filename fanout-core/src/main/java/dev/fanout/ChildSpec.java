@@ -328,7 +328,7 @@ public final class ChildSpec<T> {
     }
 
     /**
-     * Delivers only the newest event of each entity in a batch, and counts the older ones as gated. Use it when the
+     * Delivers only each entity's newest waiting event, and counts the older ones as gated. Use it when the
      * projection needs only the latest state and every event carries the complete state. Which events are skipped
      * depends on the child's lag. The newest event, including a tombstone, is never skipped. A requeue also skips the
      * older parked events, so a newer event can replace one that cannot be applied.
