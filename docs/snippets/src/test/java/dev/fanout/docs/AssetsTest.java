@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
 
-// snippet: test-delivery
+/** Tests a plain projection with the testkit, as testing.md describes. */
 @FanoutTest
 class AssetsTest {
 
@@ -38,4 +38,3 @@ class AssetsTest {
         assertThat(names).containsEntry("42", "pump-7");
     }
 }
-// end

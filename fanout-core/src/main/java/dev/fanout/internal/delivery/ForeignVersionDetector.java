@@ -34,6 +34,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * content each time. A delivery is certainly the first if the event is newer than all that this worker has delivered,
  * and either the event was appended after this worker started, or the partition had no earlier owner and its stream was
  * never repartitioned.
+ *
+ * <p>On a first delivery, the same version with other content is foreign. So is a version that the child has not received,
+ * if no other child has an external store.
  */
 public final class ForeignVersionDetector {
 

@@ -17,7 +17,8 @@ import java.util.stream.Collectors;
  *
  * <p>The catalogs cannot answer the latter, because a tenant policy often shows every row to a session without a tenant.
  * {@code EXPLAIN ANALYZE} can: it counts the rows that a policy removes from a scan. The scan reads a random sample of
- * pages, which bounds its cost and covers a small table completely.
+ * pages, which bounds its cost and covers a small table completely. The sample is 256 kB in each transaction, and 32 MB
+ * after a start or a migration. A transaction that deletes documents tests every row.
  */
 public final class RowPolicies {
     /** The pages that each transaction samples: 256 kB. */

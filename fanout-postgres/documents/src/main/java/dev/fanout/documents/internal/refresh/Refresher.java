@@ -34,6 +34,9 @@ import java.util.Optional;
  *
  * <p>The first step lists all ids with one query, whatever the shape of the view. Each further step publishes some pages. A
  * refresh that may be caused by a wrong query collects its deletions, and decides at the end whether they are too many.
+ *
+ * <p>A step commits up to eight pages together, until they reach 500 ms or {@code slabBytes}, or a change waits. With a Java
+ * loader or a declared page size, it commits each page alone. It waits up to 2 seconds per page for a lagging child.
  */
 public final class Refresher extends DocumentProjection {
 
