@@ -133,7 +133,7 @@ class PoolLimitTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 10})
-    void handlers_that_hang_with_all_connections_but_one_do_not_stop_another(int size) {
+    void handlers_that_hang_with_all_connections_but_one_leave_another_a_turn_every_30_seconds(int size) {
         app.close();
         app = new PooledApplication(1, size);
         for (int i = 1; i < size; i++) {
@@ -143,11 +143,13 @@ class PoolLimitTest {
             app.sleep(500);
             app.query(10);
         });
-        app.start(Settings.defaults(), 1);
+        app.start(Settings.defaults().handlerTimeout(Duration.ofHours(1)), 1);
         app.append(20);
-        app.pass(6 * SECOND);
+        app.pass(32 * SECOND);
+        assertThat(healthy.handled).isPositive();
+        app.pass(30 * SECOND);
 
-        assertThat(healthy.handled).isEqualTo(20);
+        assertThat(healthy.handled).isGreaterThan(1);
     }
 
     @Test

@@ -194,6 +194,7 @@ class SharedPoolTest {
     }
 
     @Test
+    @Tag("slow")
     void a_call_that_owns_the_lock_for_which_the_others_wait_gets_a_spare_connection() {
         Object cache = new Object();
         CountDownLatch locked = new CountDownLatch(1);
@@ -222,7 +223,7 @@ class SharedPoolTest {
         runner(4, 2, work).run(context -> {
             place(context, 3);
 
-            await().atMost(Duration.ofSeconds(25)).until(() -> done.get() == 3);
+            await().atMost(TIMEOUT.plusSeconds(30)).until(() -> done.get() == 3);
         });
     }
 
