@@ -64,7 +64,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A crash repeats at most the running calls and about two seconds of finished work.
  *   <li>A transactional handler commits within about 100 ms, or else as soon as its running call returns.
  *   <li>Network errors and timeouts are retried for about three days, across restarts.
- *   <li>A slow or failing child falls behind alone, and you can query its lag at any time.
+ *   <li>A slow or failing child falls behind alone, and you can query its lag at any time. But while calls hold all
+ *       pooled connections except one, other handlers can wait 30 seconds for each connection.
  * </ul>
  *
  * <p>Thread-safe.

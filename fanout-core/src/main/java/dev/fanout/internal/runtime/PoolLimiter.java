@@ -2,7 +2,6 @@
 package dev.fanout.internal.runtime;
 
 import dev.fanout.spi.Platform;
-import dev.fanout.spi.internal.CallThread;
 import dev.fanout.spi.internal.PoolUsage;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,8 +22,7 @@ import org.jspecify.annotations.Nullable;
  * spare connections. A call that holds a connection never waits here, and gets its second one from the spare ones.
  *
  * <p>A handler that holds no connection at all borrows like a request, so that neither requests nor a hanging handler
- * stop it. But calls leave one connection: if each of them needed a second one, none could continue otherwise. They take it only
- * while all holders {@linkplain #isStuck hang}.
+ * stop it. But calls leave one connection: if each of them needed a second one, none could continue otherwise.
  *
  * <p>A partition or consumer starts no further call while one of its calls {@linkplain Caller#isWaiting waits}.
  */
@@ -32,8 +30,6 @@ public final class PoolLimiter {
 
     /** The pool does not report when a request returns its connection. */
     private static final long POLL_NANOS = Duration.ofMillis(20).toNanos();
-
-    private static final long HANG_NANOS = Duration.ofSeconds(3).toNanos();
 
     /** After this long without a borrow, one call of a handler passes anyway. The holders may wait for its result. */
     private static final long MAX_STALL_NANOS = Duration.ofSeconds(30).toNanos();
@@ -46,7 +42,7 @@ public final class PoolLimiter {
     private final List<Call> waiting = new ArrayList<>();
 
     /** The calls that hold a connection, or have had their turn. */
-    private final List<Call> holders = new ArrayList<>();
+    private int holders;
 
     /** The holders whose threads have not woken yet, so that the pool does not count them. */
     private int waking;
@@ -112,9 +108,7 @@ public final class PoolLimiter {
         private final Caller caller;
         private final Handler handler;
         private final Runnable stopWatching;
-        private final Thread thread = Thread.currentThread();
         private int connections;
-        private long passedAt;
         private CompletableFuture<Boolean> turn = new CompletableFuture<>();
         private volatile long origin = platform.nanoTime();
 
@@ -181,8 +175,7 @@ public final class PoolLimiter {
             handler.waitedNanos += now - handler.progressAt;
             handler.progressAt = now;
             handler.holders++;
-            holders.add(this);
-            passedAt = now;
+            holders++;
             waking++;
             turn.complete(true);
         }
@@ -197,7 +190,7 @@ public final class PoolLimiter {
             if (connections > 0 && (connections -= returned) == 0) {
                 synchronized (PoolLimiter.this) {
                     handler.holders--;
-                    holders.remove(this);
+                    holders--;
                     passThoseThatFit();
                 }
             }
@@ -214,32 +207,20 @@ public final class PoolLimiter {
     private void passThoseThatFit() {
         while (!waiting.isEmpty()) {
             Call next = Collections.min(waiting, Comparator.comparingInt(call -> call.handler.holders));
-            if (!fits(next.handler) && !isStuck(next.handler)) {
+            if (!fits(next.handler)) {
                 return;
             }
             next.pass();
         }
     }
 
-    /**
-     * Returns whether all holders hang, and a handler needs a spare connection to make any progress: it holds none, or only
-     * calls that wait for a Java lock do. Its waiting call may own that lock.
-     */
-    private boolean isStuck(Handler handler) {
-        long now = platform.nanoTime();
-        return holders.size() < Objects.requireNonNull(pool).state().size()
-                && holders.stream()
-                        .allMatch(call -> now - call.passedAt >= HANG_NANOS
-                                && (call.handler != handler || CallThread.waitsForLock(call.thread)));
-    }
-
     /** Two connections are spare, but at most half of those that requests do not use. */
     private boolean fits(Handler handler) {
         PoolUsage.State state = Objects.requireNonNull(pool).state();
         if (handler.holders == 0) {
-            return holders.size() < Math.max(1, state.size() - 1);
+            return holders < Math.max(1, state.size() - 1);
         }
-        int free = state.size() - Math.max(holders.size(), state.active() + state.waiting() + waking);
-        return free > Math.max(0, Math.min(2, (free + holders.size()) / 2));
+        int free = state.size() - Math.max(holders, state.active() + state.waiting() + waking);
+        return free > Math.max(0, Math.min(2, (free + holders) / 2));
     }
 }

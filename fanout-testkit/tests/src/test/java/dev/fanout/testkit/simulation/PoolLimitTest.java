@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
+import static dev.fanout.testkit.simulation.FlowWorkload.MILLISECOND;
 import static dev.fanout.testkit.simulation.FlowWorkload.MINUTE;
 import static dev.fanout.testkit.simulation.FlowWorkload.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -174,6 +176,27 @@ class PoolLimitTest {
         app.append(9);
 
         app.assertDrainsWithin(35 * SECOND);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PLAIN, 1000", "PLAIN, 5000", "PLAIN, 20000", "CONSUMER, 5000"})
+    void slow_calls_that_need_a_second_connection_do_not_block_requests(Kind kind, int millis) {
+        for (int i = 0; i < 3; i++) {
+            int delay = 100 * i;
+            app.handler(kind, 8, () -> {
+                app.sleep(delay);
+                app.withConnection(() -> {
+                    app.sleep(millis);
+                    app.query(2);
+                });
+            });
+        }
+        app.start(Settings.defaults(), 1);
+        app.every(100, () -> app.requests(1, 2));
+        app.append(8);
+
+        app.assertDrainsWithin(4 * millis * MILLISECOND + SECOND);
+        assertThat(app.longestRequestWait()).isLessThanOrEqualTo(Duration.ofMillis(20));
     }
 
     private int peakOf(int events) {

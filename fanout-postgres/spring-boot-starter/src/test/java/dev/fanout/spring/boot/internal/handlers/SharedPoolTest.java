@@ -14,7 +14,9 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,6 +40,12 @@ class SharedPoolTest {
 
     @FanoutEvent(type = "order.placed", entity = "order", id = "id")
     record Placed(String id) {}
+
+    @FanoutEvent(type = "order.exported", entity = "order", id = "id")
+    record Export(String id) {}
+
+    @FanoutEvent(type = "order.invoiced", entity = "order", id = "id")
+    record Invoice(String id) {}
 
     interface Work {
         void run(String handler) throws InterruptedException;
@@ -76,6 +84,27 @@ class SharedPoolTest {
         @FanoutHandler("reports")
         void report(Placed order) throws InterruptedException {
             work.run("reports");
+        }
+    }
+
+    @EnableAutoConfiguration
+    static class SeparateHandlers {
+        @Autowired
+        Work work;
+
+        @FanoutHandler("exports")
+        void export(Export export) throws InterruptedException {
+            work.run("exports");
+        }
+
+        @FanoutHandler(value = "billing", concurrency = "1")
+        void bill(Invoice invoice) throws InterruptedException {
+            work.run("billing");
+        }
+
+        @FanoutHandler("mail")
+        void mail(Placed order) throws InterruptedException {
+            work.run("mail");
         }
     }
 
@@ -227,22 +256,63 @@ class SharedPoolTest {
         });
     }
 
+    @Test
+    void calls_that_wait_for_a_partner_and_then_need_a_second_connection_do_not_block_requests() {
+        AtomicBoolean answered = new AtomicBoolean();
+        AtomicInteger holding = new AtomicInteger();
+        Work work = handler -> {
+            calls.incrementAndGet();
+            transaction.executeWithoutResult(outer -> {
+                holding.incrementAndGet();
+                await().forever().pollInSameThread().untilTrue(answered);
+                transaction.executeWithoutResult(audit -> jdbc.execute("select 1"));
+            });
+            done.incrementAndGet();
+        };
+        runner(10, SeparateHandlers.class, work).run(context -> {
+            try {
+                publish(context, 8, Export::new);
+                await().atMost(TIMEOUT).until(() -> holding.get() == 8);
+                publish(context, 1, Invoice::new);
+                publish(context, 1, Placed::new);
+                await().atMost(TIMEOUT).until(() -> calls.get() == 10 && holding.get() >= 9);
+
+                await().during(Duration.ofSeconds(5)).atMost(TIMEOUT).until(() -> {
+                    pool.getConnection().close();
+                    return holding.get() == 9;
+                });
+            } finally {
+                answered.set(true);
+            }
+            await().atMost(TIMEOUT).until(() -> done.get() == 10);
+            assertThat(calls).hasValue(10);
+        });
+    }
+
     private ApplicationContextRunner runner(int size, int handlers, Work work) {
-        pool = database.pool(size);
-        pool.setConnectionTimeout(10_000);
-        jdbc = new JdbcTemplate(pool);
-        ApplicationContextRunner runner = new ApplicationContextRunner()
-                .withBean(DataSource.class, () -> pool)
-                .withBean(Work.class, () -> work)
-                .withUserConfiguration(TwoHandlers.class);
+        ApplicationContextRunner runner = runner(size, TwoHandlers.class, work);
         return handlers == 2 ? runner : runner.withUserConfiguration(ThreeMoreHandlers.class);
     }
 
+    private ApplicationContextRunner runner(int size, Class<?> handlers, Work work) {
+        pool = database.pool(size);
+        pool.setConnectionTimeout(10_000);
+        jdbc = new JdbcTemplate(pool);
+        return new ApplicationContextRunner()
+                .withBean(DataSource.class, () -> pool)
+                .withBean(Work.class, () -> work)
+                .withUserConfiguration(handlers);
+    }
+
     private void place(ApplicationContext context, int events) {
+        publish(context, events, Placed::new);
+    }
+
+    private void publish(ApplicationContext context, int events, Function<String, Object> event) {
         TransactionTemplate own = new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
         own.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
         transaction = own;
         own.executeWithoutResult(status -> IntStream.range(0, events)
-                .forEach(i -> context.publishEvent(new Placed("o" + orders.incrementAndGet()))));
+                .forEach(i -> context.publishEvent(event.apply("o" + orders.incrementAndGet()))));
     }
 }
