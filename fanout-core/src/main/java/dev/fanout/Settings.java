@@ -31,6 +31,7 @@ public final class Settings implements Cloneable {
     private int payloadBytes = 1 << 20;
     private long batchBytes = Runtime.getRuntime().maxMemory() / 5;
     private Duration handlerTimeout = Duration.ofMinutes(1);
+    private boolean poolLimiter = true;
     private int attempts = 5;
     private Duration undecidedFor = Duration.ofMinutes(15);
     private List<Duration> retrySchedule = List.of();
@@ -371,6 +372,28 @@ public final class Settings implements Cloneable {
      */
     public Settings handlerTimeout(Duration value) {
         return with(copy -> copy.handlerTimeout = Bounds.positive("handlerTimeout", value));
+    }
+
+    /**
+     * {@return whether handlers wait instead of taking the last connections of the application's HikariCP pool} The
+     * default is true, which keeps those connections for requests and nested transactions.
+     *
+     * @since 0.9.0
+     */
+    public boolean poolLimiter() {
+        return poolLimiter;
+    }
+
+    /**
+     * Sets {@link #poolLimiter()}. Without the limiter, handlers borrow like requests and can empty the pool, and fanout
+     * accesses no private field of HikariCP.
+     *
+     * @param value false to turn the limiter off
+     * @return a copy with the new value
+     * @since 0.9.0
+     */
+    public Settings poolLimiter(boolean value) {
+        return with(copy -> copy.poolLimiter = value);
     }
 
     /**

@@ -105,8 +105,8 @@ public final class LagMonitor implements Worker {
             HandlerOutageStatusStore handlerOutageStatusStore) {
         this.handlerOutageStatusStore = handlerOutageStatusStore;
         this.failureBuffer = new PartitionFailureBuffer(warnings);
-        this.handlerTimes = new HandlerTimes(
-                new PoolLimiter(store.extension(PoolUsage.class).orElse(null), platform));
+        Optional<PoolUsage> pool = settings.poolLimiter() ? store.extension(PoolUsage.class) : Optional.empty();
+        this.handlerTimes = new HandlerTimes(new PoolLimiter(pool.orElse(null), platform));
         this.slowHandlerReporter = new SlowHandlerReporter(store, layout, handlerTimes, limits.late());
         this.leaseLength = settings.leaseLength();
         this.hosts = new UnownedChildFinder(leaseLength);

@@ -199,6 +199,31 @@ class PoolLimitTest {
         assertThat(app.longestRequestWait()).isLessThanOrEqualTo(Duration.ofMillis(20));
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void without_the_limiter_a_handler_uses_the_last_connection_and_the_pool_is_not_watched(Kind kind) {
+        Handler quick = addQuickHandlerBesideNineHolders(kind, 1000);
+        app.start(Settings.defaults().poolLimiter(false), 1);
+        app.append(100);
+        app.pass(2 * SECOND);
+
+        assertThat(quick.handled).isEqualTo(100);
+        assertThat(app.isWatched()).isFalse();
+    }
+
+    /** The first handler holds eight connections for good, and the second holds one for {@code millis} per call. */
+    private Handler addQuickHandlerBesideNineHolders(Kind kind, int millis) {
+        app.handler(Kind.PLAIN, 8, () -> app.query(600_000));
+        app.handler(Kind.PLAIN, 1, () -> {
+            app.sleep(1);
+            app.query(millis);
+        });
+        return app.handler(kind, 8, () -> {
+            app.sleep(2);
+            IntStream.range(0, 5).forEach(i -> app.query(1));
+        });
+    }
+
     private int peakOf(int events) {
         app.pass(SECOND);
         peak = 0;

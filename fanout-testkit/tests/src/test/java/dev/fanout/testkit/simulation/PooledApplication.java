@@ -208,6 +208,10 @@ final class PooledApplication implements PoolUsage, AutoCloseable {
         world.schedule(Duration.ofMillis(millis), () -> every(millis, action));
     }
 
+    boolean isWatched() {
+        return !watchers.isEmpty();
+    }
+
     Duration longestRequestWait() {
         return Duration.ofNanos(longestRequestWait);
     }

@@ -46,6 +46,7 @@ import org.springframework.util.unit.DataSize;
  * @param payloadBytes Maximum size of a payload with its headers, and of an entity's state.
  * @param batchBytes Maximum size of all events in one append call. By default a fifth of the maximum heap.
  * @param handlerTimeout Time after which a call of a projection or filter is interrupted and counts as failed.
+ * @param poolLimiter Whether handlers wait instead of taking the last connections of the HikariCP pool, which requests need.
  * @param attempts Number of attempts before an event that fails while others succeed is parked.
  * @param undecidedFor Time for which a failing event is retried when no other event shows that the projection works.
  * @param retrySchedule Intervals at which every child without a schedule of its own requeues its parked entities and dead
@@ -89,6 +90,7 @@ public record FanoutProperties(
         @DefaultValue("1MB") DataSize payloadBytes,
         @Nullable DataSize batchBytes,
         @DefaultValue("1m") Duration handlerTimeout,
+        @DefaultValue("true") boolean poolLimiter,
         @DefaultValue("5") int attempts,
         @DefaultValue("15m") Duration undecidedFor,
         @DefaultValue List<Duration> retrySchedule,

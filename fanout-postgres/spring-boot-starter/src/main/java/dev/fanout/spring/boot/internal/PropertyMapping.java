@@ -99,6 +99,7 @@ public final class PropertyMapping {
                 .set("attempts", from.attempts(), Settings::attempts)
                 .set("undecided-for", from.undecidedFor(), Settings::undecidedFor)
                 .set("retry-schedule", from.retrySchedule(), Settings::retrySchedule)
+                .set("pool-limiter", from.poolLimiter(), Settings::poolLimiter)
                 .set("retry-transient-failures", from.retryTransientFailures(), Settings::retryTransientFailures)
                 .set("stream-retention", from.streamRetention(), Settings::streamRetention)
                 .set("retention-floor", from.retentionFloor(), Settings::retentionFloor)

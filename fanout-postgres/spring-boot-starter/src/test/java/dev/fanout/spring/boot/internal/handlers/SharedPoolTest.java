@@ -16,6 +16,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
@@ -287,6 +288,43 @@ class SharedPoolTest {
             await().atMost(TIMEOUT).until(() -> done.get() == 10);
             assertThat(calls).hasValue(10);
         });
+    }
+
+    @Test
+    void without_the_limiter_a_quick_handler_uses_the_last_connection() {
+        besideNineHolders(
+                "fanout.pool-limiter=false", context -> await().atMost(TIMEOUT).until(() -> done.get() == 100));
+    }
+
+    /** Runs a check while two handlers hold nine connections, and a third has 100 events of five statements each. */
+    private void besideNineHolders(String property, Consumer<ApplicationContext> check) {
+        AtomicBoolean checked = new AtomicBoolean();
+        Work work = handler -> {
+            if (handler.equals("mail")) {
+                IntStream.range(0, 5).forEach(i -> jdbc.execute("select 1"));
+                done.incrementAndGet();
+                return;
+            }
+            transaction.executeWithoutResult(status -> {
+                calls.incrementAndGet();
+                await().forever().pollInSameThread().untilTrue(checked);
+            });
+        };
+        runner(10, SeparateHandlers.class, work)
+                .withPropertyValues(property, "fanout.handler-timeout=1h")
+                .run(context -> {
+                    try {
+                        publish(context, 8, Export::new);
+                        await().atMost(TIMEOUT).until(() -> calls.get() == 8);
+                        publish(context, 20, Invoice::new);
+                        await().atMost(TIMEOUT).until(() -> calls.get() == 9);
+                        place(context, 100);
+                        check.accept(context);
+                    } finally {
+                        checked.set(true);
+                    }
+                    await().atMost(TIMEOUT).until(() -> done.get() == 100);
+                });
     }
 
     private ApplicationContextRunner runner(int size, int handlers, Work work) {
