@@ -32,6 +32,7 @@ import java.util.function.Supplier;
  */
 public final class SlowHandlerReporter {
 
+    /** Nodes of earlier releases also recognize a report by this text. */
     private static final String PREFIX = "its handler takes ";
 
     /** A child that only matches the arrival rate would never catch up. */
@@ -53,6 +54,7 @@ public final class SlowHandlerReporter {
     private final Duration reportAfter;
 
     private Map<Meter, Sample> samples = Map.of();
+    private Map<Meter, Sample> lastPoll = Map.of();
 
     /** Totals at one time, or their growth over a period. {@code done} counts log records, or a consumer's items. */
     private record Sample(long time, long calls, long nanos, long done, long waited) {
@@ -97,6 +99,7 @@ public final class SlowHandlerReporter {
     /** Compares the meters with the previous poll. A period is extended until a call has ended and is checkpointed. */
     void poll(Status status, long now) {
         Map<Meter, Sample> next = new LinkedHashMap<>();
+        Map<Meter, Sample> thisPoll = new HashMap<>();
         Map<String, Runnable> reports = new LinkedHashMap<>();
         for (Meter meter : times.meters()) {
             Source source = meter.source;
@@ -119,17 +122,24 @@ public final class SlowHandlerReporter {
             boolean complete = period.calls() > 0 && period.done() > 0;
             boolean idle = own != null && own.lag().events() == 0;
             next.put(meter, complete || idle || period.done() < 0 ? current : earlier);
-            // A partition of a serial handler spends most of its time waiting for the others.
-            if (complete && (period.running() > 0.5 || source.kind() == Kind.SERIAL || period.gaveWay())) {
-                if (consumer) {
-                    reports.put(source.child(), () -> reportConsumer(source, period));
-                } else if (own != null && own.lag().age().compareTo(reportAfter) > 0) {
-                    reports.put(
-                            source.child(), () -> reportProjection(source, period, own, partitions(status, source)));
-                }
+            thisPoll.put(meter, current);
+            if (!consumer && (own == null || own.lag().age().compareTo(reportAfter) <= 0)) {
+                continue;
+            }
+            // A handler that waits for the pool may never complete a period.
+            if (current.minus(lastPoll.getOrDefault(meter, current)).gaveWay() || (complete && period.gaveWay())) {
+                reports.put(source.child(), () -> reportPool(source, period));
+            } else if (complete && (period.running() > 0.5 || source.kind() == Kind.SERIAL)) {
+                // A partition of a serial handler spends most of its time waiting for the others.
+                reports.put(
+                        source.child(),
+                        own == null
+                                ? () -> reportConsumer(source, period)
+                                : () -> reportProjection(source, period, own, partitions(status, source)));
             }
         }
         samples = next;
+        lastPoll = thisPoll;
         reports.values().forEach(Runnable::run);
     }
 
@@ -238,10 +248,19 @@ public final class SlowHandlerReporter {
                         + ".";
     }
 
+    private void reportPool(Source source, Sample period) {
+        store(
+                source,
+                period,
+                PREFIX
+                        + "longer because it waits for the connection pool, where it gives way to requests; connections held: "
+                        + times.poolLimiter().describeHolders(),
+                "Raise the pool's maximumPoolSize, or hold connections for less time. More threads or partitions would not"
+                        + " help. If requests may wait for handlers, set Settings.poolLimiter(false) or"
+                        + " fanout.pool-limiter=false.");
+    }
+
     private void report(Source source, Sample period, String remedy) {
-        if (ThrottledChildren.read(store).limitOf(source.child(), false).isPresent()) {
-            return;
-        }
         long perCall = period.nanos() / period.calls();
         String cause = PREFIX + format(perCall < 10_000_000 ? "%.2f" : "%.0f", perCall / 1e6)
                 + " ms per call, and runs " + running(source, period) + " at a time"
@@ -250,11 +269,14 @@ public final class SlowHandlerReporter {
                     case SERIAL -> " across all partitions and processes";
                     default -> " per partition";
                 };
-        if (period.gaveWay()) {
-            cause += ", but gives way to requests because the connection pool is full";
-            remedy =
-                    "Raise the pool's maximumPoolSize, or hold connections for less time. More threads or partitions would not help.";
+        store(source, period, cause, remedy);
+    }
+
+    private void store(Source source, Sample period, String cause, String remedy) {
+        if (ThrottledChildren.read(store).limitOf(source.child(), false).isPresent()) {
+            return;
         }
+        long perCall = period.nanos() / Math.max(1, period.calls());
         store.distances()
                 .report(
                         ProblemKind.LATE.problem(source.child(), cause, remedy),

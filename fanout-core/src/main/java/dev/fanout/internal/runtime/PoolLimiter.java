@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,6 +73,17 @@ public final class PoolLimiter {
     public synchronized long waitedNanos(String name) {
         Handler handler = handlers.getOrDefault(name, new Handler());
         return handler.waitedNanos + (handler.waiting > 0 ? platform.nanoTime() - handler.progressAt : 0);
+    }
+
+    /** Lists the connections in use, such as "8 by export, 1 by other code, of 10". Requires a pool. */
+    public synchronized String describeHolders() {
+        PoolUsage.State state = Objects.requireNonNull(pool).state();
+        return handlers.entrySet().stream()
+                        .filter(entry -> entry.getValue().holders > 0)
+                        .sorted(Comparator.comparingInt(entry -> -entry.getValue().holders))
+                        .map(entry -> entry.getValue().holders + " by " + entry.getKey() + ", ")
+                        .collect(Collectors.joining())
+                + Math.max(0, state.active() - holders) + " by other code, of " + state.size();
     }
 
     /** One partition or consumer. */

@@ -211,6 +211,31 @@ class PoolLimitTest {
         assertThat(app.isWatched()).isFalse();
     }
 
+    @ParameterizedTest
+    @CsvSource({"PLAIN, 1000", "PLAIN, 600000", "TRANSACTIONAL, 600000", "CONSUMER, 1000", "CONSUMER, 600000"})
+    void the_problem_of_a_waiting_handler_names_the_holders_even_if_no_call_ends(Kind kind, int millis) {
+        addQuickHandlerBesideNineHolders(kind, millis);
+        Fanout<MemoryTransaction> node = app.start(Settings.defaults().handlerTimeout(Duration.ofHours(1)), 1);
+        app.pass(2 * MINUTE);
+        app.append(1000);
+
+        for (int i = 0; i < 3; i++) {
+            app.pass(35 * SECOND);
+            var problems = node.inspect().problems(node.status());
+            assertThat(problems)
+                    .filteredOn(problem -> problem.subject().equals("handler2"))
+                    .singleElement()
+                    .satisfies(problem -> {
+                        assertThat(problem.cause()).contains("8 by handler0", "of 10");
+                        assertThat(problem.remedy()).contains("maximumPoolSize", "poolLimiter(false)");
+                    });
+            assertThat(problems)
+                    .filteredOn(problem -> problem.subject().equals("handler0"))
+                    .isNotEmpty()
+                    .noneMatch(problem -> problem.remedy().contains("maximumPoolSize"));
+        }
+    }
+
     /** The first handler holds eight connections for good, and the second holds one for {@code millis} per call. */
     private Handler addQuickHandlerBesideNineHolders(Kind kind, int millis) {
         app.handler(Kind.PLAIN, 8, () -> app.query(600_000));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.Fanout;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.testkit.FanoutTest;
@@ -294,6 +295,20 @@ class SharedPoolTest {
     void without_the_limiter_a_quick_handler_uses_the_last_connection() {
         besideNineHolders(
                 "fanout.pool-limiter=false", context -> await().atMost(TIMEOUT).until(() -> done.get() == 100));
+    }
+
+    @Test
+    void the_problem_of_a_waiting_handler_names_the_holders_and_the_remedies() {
+        besideNineHolders("fanout.lag.late=1s", context -> {
+            Fanout<?> fanout = context.getBean(Fanout.class);
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(fanout.inspect().problems(fanout.status()))
+                            .anySatisfy(problem -> {
+                                assertThat(problem.subject()).isEqualTo("mail");
+                                assertThat(problem.cause()).contains("8 by exports, 1 by billing");
+                                assertThat(problem.remedy()).contains("maximumPoolSize", "fanout.pool-limiter=false");
+                            }));
+        });
     }
 
     /** Runs a check while two handlers hold nine connections, and a third has 100 events of five statements each. */
