@@ -266,8 +266,9 @@ public final class Settings implements Cloneable {
     /**
      * {@return how long the checkpoint of an external projection may be deferred under sustained traffic} One
      * checkpoint then covers many small batches, and a crash repeats the events of up to this long. Sporadic events are
-     * checkpointed immediately, and so is a child for which a caller waits in {@code awaitApplied}. Transactional
-     * projections, queues and child streams are not affected. In a backlog, each checkpoint is written while the next
+     * checkpointed immediately, and so is a child for which a caller waits in {@code awaitApplied}. This also
+     * applies to a projection with a transaction per event, but not to other transactional projections, queues and child
+     * streams. In a backlog, each checkpoint is written while the next
      * batch is delivered. Zero checkpoints every batch before the next. The default is 200 ms.
      */
     public Duration checkpointInterval() {
