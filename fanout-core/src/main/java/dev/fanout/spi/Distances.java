@@ -76,7 +76,8 @@ public interface Distances {
      *
      * @param child the child's name
      * @param nodes how many stored nodes can run it
-     * @param heartbeats the sum of their numbers and heartbeat counters, which changes while any of them is alive
+     * @param heartbeats the sum of their hashed numbers and their heartbeat counters, which changes while any of them is
+     *     alive. The hash keeps a node that leaves from cancelling the heartbeats of the others
      * @param leaseLength the longest of their leases; zero if there are none
      */
     record Hosts(String child, int nodes, long heartbeats, Duration leaseLength) {}

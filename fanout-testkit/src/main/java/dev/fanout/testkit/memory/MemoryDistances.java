@@ -98,7 +98,9 @@ final class MemoryDistances implements Distances {
         return new Hosts(
                 child.child(),
                 nodes.size(),
-                nodes.stream().mapToLong(node -> node.no() + node.heartbeat()).sum(),
+                nodes.stream()
+                        .mapToLong(node -> Long.hashCode(node.no() * 0x9E3779B97F4A7C15L) + node.heartbeat())
+                        .sum(),
                 nodes.stream()
                         .map(Node::leaseLength)
                         .max(Comparator.naturalOrder())

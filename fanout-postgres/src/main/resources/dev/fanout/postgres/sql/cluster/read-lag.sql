@@ -45,7 +45,8 @@ select p.child, p.stream_name, p.partition, p.due - p.position + p.unresolved,
   from ${schema}.progress p
   join ${schema}.attachment a on a.no = p.attachment
  -- a node lists "child" if it can run the child, and "child@" if it can also run generations after the first
- cross join lateral (select count(*) as nodes, coalesce(sum(n.id + n.heartbeat), 0)::bigint as heartbeats,
+ -- MUST hash the id: a young node that leaves could otherwise take from the sum what the others' heartbeats add, and all would look dead
+ cross join lateral (select count(*) as nodes, coalesce(sum(pg_catalog.hashint8(n.id)::bigint + n.heartbeat), 0)::bigint as heartbeats,
                             (extract(epoch from max(n.lease_length)) * 1000000)::bigint as lease_length
                        from ${schema}.node n
                       where split_part(a.child, '@', 1)
