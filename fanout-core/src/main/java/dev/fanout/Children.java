@@ -310,6 +310,7 @@ public interface Children<T> {
      * @param version the version of the event that fails
      * @param timeout how long to wait for the owner, after which the request is withdrawn
      * @return whether the event was given up, or why not
+     * @throws IllegalArgumentException if the child is a queue, and an instance holds the event; use {@link Queue#discard}
      * @throws UnknownChildException if the child does not exist or is detached
      * @since 0.8.0
      */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.admin;
 
+import dev.fanout.ChildSpec;
 import dev.fanout.Children.DiscardResult;
 import dev.fanout.EntityRef;
 import dev.fanout.internal.cluster.Resource;
@@ -29,7 +30,7 @@ record DiscardRequest(Store<?> store, Attachment attachment, EntityRef entity, l
             return DiscardResult.DISCARDED;
         }
         if (isApplied()) {
-            return DiscardResult.APPLIED;
+            return appliedUnlessQueued(discards);
         }
         if (attachment.isCopy() || layout.filling(attachment).isPresent()) {
             return DiscardResult.REBUILDING;
@@ -63,12 +64,25 @@ record DiscardRequest(Store<?> store, Attachment attachment, EntityRef entity, l
                 // A connection pool may refuse an interrupted thread.
                 interrupted |= Thread.interrupted();
             }
-            return isApplied() ? DiscardResult.APPLIED : DiscardResult.NOT_FAILING;
+            return isApplied() ? appliedUnlessQueued(discards) : DiscardResult.NOT_FAILING;
         } finally {
             if (interrupted) {
                 Thread.currentThread().interrupt();
             }
         }
+    }
+
+    /** A queue's gate passes an event when it is enqueued, and says nothing about its consumers. */
+    private DiscardResult appliedUnlessQueued(EventDiscards discards) {
+        Optional<String> instance = attachment.kind().equals(ChildSpec.Kind.QUEUE.name())
+                ? discards.instanceHolding(attachment.child(), entity, version)
+                : Optional.empty();
+        if (instance.isPresent()) {
+            throw new IllegalArgumentException("nothing was changed: version " + version + " of " + entity
+                    + " is in instance '" + instance.get() + "' of queue " + attachment.child() + ". "
+                    + ProblemText.queueDiscardRemedy(attachment.child(), instance.get(), entity));
+        }
+        return DiscardResult.APPLIED;
     }
 
     private Optional<Discard> find(EventDiscards discards) {

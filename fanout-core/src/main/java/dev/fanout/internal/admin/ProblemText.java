@@ -29,10 +29,22 @@ final class ProblemText {
     static String discardCommand(String child, FailedEvent event) {
         EntityRef entity = event.entity();
         String arguments = word(child) + " " + word(entity.type()) + " " + word(entity.id());
-        String options = "--event-version " + event.version()
-                + (entity.tenant().equals(EntityRef.DEFAULT_TENANT) ? "" : " --tenant=" + word(entity.tenant()));
+        String options = "--event-version " + event.version() + tenantOption(entity);
         boolean likeOption = entity.type().startsWith("-") || entity.id().startsWith("-");
         return "fanout parked discard " + (likeOption ? options + " -- " + arguments : arguments + " " + options);
+    }
+
+    /** Names the commands that give up an entity's event in an instance of a queue. */
+    static String queueDiscardRemedy(String queue, String instance, EntityRef entity) {
+        String arguments =
+                tenantOption(entity) + (instance.startsWith("-") ? " -- " : " ") + word(queue) + " " + word(instance);
+        return "An item that keeps failing becomes dead. List the dead items with `fanout queue dead" + arguments
+                + "`, and delete them all with `fanout queue discard" + arguments + "`, or some with Queue.discard."
+                + " If the instance's filter has parked the event, use `fanout parked discard` with --instance.";
+    }
+
+    private static String tenantOption(EntityRef entity) {
+        return entity.tenant().equals(EntityRef.DEFAULT_TENANT) ? "" : " --tenant=" + word(entity.tenant());
     }
 
     /** Also escapes a backtick, which would end the command within a remedy. */

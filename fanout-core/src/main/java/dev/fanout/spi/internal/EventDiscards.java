@@ -5,6 +5,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Stores the requests to give up single events. Any process requests, and the partition's owner accepts or removes the
@@ -25,6 +26,9 @@ public interface EventDiscards {
 
     /** Returns the open and the accepted requests of the attachment's epoch, by entity number and version. */
     List<Discard> discards(Attachment attachment);
+
+    /** Returns an instance of a queue that has an event as a waiting, running or dead item, or whose filter holds it back. */
+    Optional<String> instanceHolding(String queue, EntityRef entity, long version);
 
     /** Accepts a request, and returns whether it is accepted. It is not if it was removed, or the lease is stale. */
     boolean accept(Lease lease, Attachment attachment, Discard discard);

@@ -14,6 +14,7 @@ import dev.fanout.spi.Claims.Holding;
 import dev.fanout.spi.Claims.Line;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.EventDiscards;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -190,6 +191,22 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
         assertThat(names(second)).containsExactly("a2");
         claims.acknowledge(second);
         assertThat(names(claim(instanceNo, 9))).containsExactly("a3");
+    }
+
+    @Test
+    void an_instance_holds_a_waiting_or_dead_event_but_not_an_acknowledged_one() {
+        assumeTrue(store.extension(EventDiscards.class).isPresent());
+        EventDiscards discards = store.extension(EventDiscards.class).orElseThrow();
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("actor"));
+        claims.hold(claim(instanceNo, 1), FAILED);
+        claims.hold(claim(instanceNo, 1), FAILED);
+        claims.acknowledge(claim(instanceNo, 1));
+
+        assertThat(discards.instanceHolding(QUEUE, AppendBuilder.asset("a"), 1)).contains("actor");
+        assertThat(discards.instanceHolding(QUEUE, AppendBuilder.asset("b"), 1)).isEmpty();
+        assertThat(discards.instanceHolding(QUEUE, AppendBuilder.asset("b"), 2)).contains("actor");
+        assertThat(discards.instanceHolding("other", AppendBuilder.asset("b"), 2))
+                .isEmpty();
     }
 
     @Test

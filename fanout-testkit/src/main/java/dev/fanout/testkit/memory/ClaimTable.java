@@ -346,7 +346,7 @@ final class ClaimTable {
                 unsettledItems.values().stream().map(UnsettledItem::item));
     }
 
-    private Stream<UnsettledItem> of(long instanceNo) {
+    Stream<UnsettledItem> of(long instanceNo) {
         return ItemKey.of(instanceNo, unsettledItems).values().stream();
     }
 

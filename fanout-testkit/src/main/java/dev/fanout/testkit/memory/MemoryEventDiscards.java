@@ -9,6 +9,7 @@ import dev.fanout.spi.internal.EventDiscards;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Implements {@link EventDiscards} in memory, where no node runs an earlier release. */
@@ -57,6 +58,29 @@ record MemoryEventDiscards(MemoryDatabase database, NodeConnection nodeConnectio
                 .map(Map.Entry::getValue)
                 .sorted(Comparator.comparingLong(Discard::entityNo).thenComparingLong(Discard::version))
                 .toList());
+    }
+
+    @Override
+    public Optional<String> instanceHolding(String queue, EntityRef entity, long version) {
+        return nodeConnection.read(() -> database.entities
+                .row(entity)
+                .flatMap(row -> database.queues
+                        .instances(queue)
+                        .filter(instance -> !instance.removed() && holds(instance.no(), row.no(), version))
+                        .map(instance -> instance.spec().id())
+                        .min(Comparator.naturalOrder())));
+    }
+
+    private boolean holds(long instance, long entityNo, long version) {
+        return Stream.concat(
+                                database.queues.items(instance).values().stream(),
+                                database.claims.of(instance).map(ClaimTable.UnsettledItem::item))
+                        .anyMatch(item -> item.entityNo() == entityNo && item.version() == version)
+                || database.queues
+                        .blocks
+                        .find(instance, entityNo)
+                        .filter(block -> block.events().containsKey(version))
+                        .isPresent();
     }
 
     @Override

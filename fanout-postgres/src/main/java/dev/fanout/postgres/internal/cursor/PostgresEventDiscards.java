@@ -9,6 +9,7 @@ import dev.fanout.spi.Lease;
 import dev.fanout.spi.internal.EventDiscards;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
 
 /** Stores {@link EventDiscards} in {@code event_discard}. */
 public record PostgresEventDiscards(StoreContext context) implements EventDiscards {
@@ -43,6 +44,20 @@ public record PostgresEventDiscards(StoreContext context) implements EventDiscar
                                 row.getLong(5),
                                 row.getInt(6),
                                 row.getBoolean(7)));
+            }
+        });
+    }
+
+    @Override
+    public Optional<String> instanceHolding(String queue, EntityRef entity, long version) {
+        return context.connectionRunner().autocommit("finding an event in a queue", connection -> {
+            try (NamedStatement call = context.prepare(connection, "cursor/read-holding-instance")) {
+                call.set("queue", queue)
+                        .set("tenant", entity.tenant())
+                        .set("type", entity.type())
+                        .set("id", entity.id())
+                        .set("version", version);
+                return call.results().all(row -> row.getString(1)).stream().findFirst();
             }
         });
     }
