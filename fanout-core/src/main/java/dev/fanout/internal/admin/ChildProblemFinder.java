@@ -212,24 +212,9 @@ final class ChildProblemFinder {
                     "it receives no events until it is resumed",
                     "Run `fanout resume " + name + "` before retention removes events that it has not read."));
         }
-        if (live.stream()
-                .noneMatch(node -> Announcements.canRun(node, child.attachment().declared()))) {
-            return Optional.of(child.delayed(
-                    ProblemKind.UNOWNED,
-                    "has no node",
-                    "no running node declares this child",
-                    live.isEmpty()
-                            ? "Start the application."
-                            : "Start a node that declares it. If it is obsolete, run `fanout detach " + name + "`."));
-        }
         Set<String> required = NodeCapabilities.requiredToRun(child.attachment(), survey.layout());
         if (live.stream().noneMatch(node -> Announcements.hasAll(node, required))) {
-            return Optional.of(child.delayed(
-                    ProblemKind.UNOWNED,
-                    "has no node",
-                    "the nodes that declare this child cannot run its rebuild or generation",
-                    "Start a node that also declares the upstream children. After a blue/green rebuild, the projection"
-                            + " must implement Generations."));
+            return Optional.of(unowned(child, required));
         }
         Optional<String> failure = child.currentFailure();
         if (failure.isPresent()) {
@@ -271,6 +256,33 @@ final class ChildProblemFinder {
                         "may be slow, blocked or dead",
                         "Look for a hanging call in the owner's thread dump, and run `fanout doctor`."));
         };
+    }
+
+    private Problem unowned(Subject child, Set<String> required) {
+        String declared = child.attachment().declared();
+        // A backfill also requires the upstream children.
+        Optional<String> givenUp = Stream.concat(Stream.of(declared), required.stream())
+                .flatMap(name -> live.stream()
+                        .flatMap(node -> Announcements.reasonsToGiveUp(node, name)
+                                .map(reason -> "node " + node.name() + " has given " + name + " up: " + reason)))
+                .findFirst();
+        String cause;
+        String remedy;
+        if (givenUp.isPresent()) {
+            cause = givenUp.get();
+            remedy =
+                    "Fix the cause, and deploy the application. The child keeps its backlog, and continues where it stopped.";
+        } else if (live.stream().anyMatch(node -> Announcements.canRun(node, declared))) {
+            cause = "the nodes that declare this child cannot run its rebuild or generation";
+            remedy = "Start a node that also declares the upstream children. After a blue/green rebuild, the projection"
+                    + " must implement Generations.";
+        } else {
+            cause = ProblemKind.UNDECLARED;
+            remedy = live.isEmpty()
+                    ? "Start the application."
+                    : "Start a node that declares it. If it is obsolete, run `fanout detach " + child.name() + "`.";
+        }
+        return child.delayed(ProblemKind.UNOWNED, "has no node", cause, remedy);
     }
 
     /** Finds a hanging call beside which other entities are delivered, so that its failure is not current. */

@@ -20,6 +20,7 @@ import dev.fanout.spi.Queues;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -42,13 +43,15 @@ public final class NodeCapabilities {
     private final Set<String> functions;
     private final Set<String> shadowAudits;
     private final Queues queues;
-    private final Set<String> withUnknownEvents = ConcurrentHashMap.newKeySet();
-    private volatile Set<String> withUnknownFilters = Set.of();
+    private final Map<String, UnknownEvent> withUnknownEvents = new ConcurrentHashMap<>();
+    private volatile Map<String, Set<String>> withUnknownFilters = Map.of();
     private volatile Set<String> replaced = Set.of();
     private volatile Map<String, Duration> proposedDelays = Map.of();
     private volatile Map<String, HandlerOrigin> handlers = Map.of();
     private volatile Set<String> superseded = Set.of();
     private volatile Set<String> declaredInstances = Set.of();
+    private volatile Set<String> withoutOtherNode = Set.of();
+    private volatile long erasures;
 
     /**
      * Initially assumes that this process can run every declared child.
@@ -66,9 +69,11 @@ public final class NodeCapabilities {
     /** Returns the capabilities to advertise. */
     public Set<String> names() {
         Set<String> names = new TreeSet<>(childRegistry.names());
-        names.removeAll(withUnknownFilters);
-        names.removeAll(withUnknownEvents);
-        names.removeAll(replaced);
+        givenUp().forEach((child, reason) -> {
+            if (names.remove(child) && withoutOtherNode.contains(child)) {
+                names.add(Announcements.givenUp(child, reason));
+            }
+        });
         names.removeAll(superseded);
         childRegistry.all().stream()
                 .filter(child ->
@@ -94,6 +99,35 @@ public final class NodeCapabilities {
                 .filter(queue -> !replaced.contains(queue))
                 .forEach(queue -> functions.forEach(function -> names.add(Announcements.function(queue, function))));
         return Set.copyOf(names);
+    }
+
+    /** Returns the reasons by child. A superseded child needs none, because this node takes it back if no other runs it. */
+    private Map<String, String> givenUp() {
+        Map<String, String> reasons = new HashMap<>();
+        withUnknownFilters.forEach(
+                (queue, missing) -> reasons.put(
+                        queue,
+                        "instances filter by the functions " + missing
+                                + ", which it lacks; register them with instanceFilter(..), or change or remove those instances"));
+        withUnknownEvents.forEach((child, event) -> reasons.put(child, "it does not know " + event.text()));
+        replaced.forEach(child ->
+                reasons.put(child, "the child was reattached with another stream, kind or target than it declares"));
+        return reasons;
+    }
+
+    /** Limits the advertised reasons to the children that no other node can run, and redacts them after an erasure. */
+    public void onSurvey(Leases.Survey survey, List<Leases.Node> alive, long self) {
+        withoutOtherNode = survey.layout().attachments().stream()
+                .filter(child -> {
+                    Set<String> required = requiredToRun(child, survey.layout());
+                    return alive.stream().noneMatch(node -> node.no() != self && Announcements.hasAll(node, required));
+                })
+                .map(Attachment::declared)
+                .collect(Collectors.toSet());
+        if (erasures != survey.incarnation().erasures()) {
+            erasures = survey.incarnation().erasures();
+            withUnknownEvents.replaceAll((child, event) -> event.redacted());
+        }
     }
 
     /** Sets the declared delays that wait to be stored, by child. */
@@ -201,14 +235,14 @@ public final class NodeCapabilities {
     /**
      * Leaves a child to other processes for good, since this process's code cannot change. Returns true the first time.
      */
-    public boolean giveUp(String child, String why) {
-        boolean isNew = withUnknownEvents.add(child);
+    public boolean giveUp(String child, UnknownEvent event) {
+        boolean isNew = withUnknownEvents.putIfAbsent(child, event) == null;
         if (isNew) {
             LOG.warn(
                     "child={} is left to other processes: its projection here does not know an event ({}); start a process whose"
                             + " release does",
                     child,
-                    why);
+                    event.text());
         }
         return isNew;
     }
@@ -236,14 +270,14 @@ public final class NodeCapabilities {
         if (declared.isEmpty()) {
             return false;
         }
-        Set<String> before = withUnknownFilters;
-        Set<String> now = new TreeSet<>();
+        Map<String, Set<String>> before = withUnknownFilters;
+        Map<String, Set<String>> now = new HashMap<>();
         for (Map.Entry<String, Set<String>> used : queues.functions().entrySet()) {
             Set<String> unregistered = new TreeSet<>(used.getValue());
             unregistered.removeAll(functions);
             if (declared.contains(used.getKey()) && !unregistered.isEmpty()) {
-                now.add(used.getKey());
-                if (!before.contains(used.getKey())) {
+                now.put(used.getKey(), unregistered);
+                if (!before.containsKey(used.getKey())) {
                     LOG.warn(
                             "queue={} is left to other processes: its instances filter by functions={} that are not"
                                     + " registered here; register them with instanceFilter(..), or change or remove those"
@@ -253,7 +287,7 @@ public final class NodeCapabilities {
                 }
             }
         }
-        withUnknownFilters = Set.copyOf(now);
+        withUnknownFilters = Map.copyOf(now);
         return !now.equals(before);
     }
 }

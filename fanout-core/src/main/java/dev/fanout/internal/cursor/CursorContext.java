@@ -4,6 +4,7 @@ package dev.fanout.internal.cursor;
 import dev.fanout.FanoutListener;
 import dev.fanout.Settings;
 import dev.fanout.internal.await.WaiterRegistry;
+import dev.fanout.internal.cluster.UnknownEvent;
 import dev.fanout.internal.failure.RetryScheduler;
 import dev.fanout.internal.lag.HandlerTimes;
 import dev.fanout.internal.lag.PartitionFailureBuffer;
@@ -32,7 +33,7 @@ public record CursorContext(
         LeaseGuard leaseGuard,
         WaiterRegistry waiterRegistry,
         PartitionFailureBuffer failureBuffer,
-        BiConsumer<String, String> unknownEventHandler,
+        BiConsumer<String, UnknownEvent> unknownEventHandler,
         Platform platform,
         AtomicLong erasures,
         @Nullable RateLimiter rateLimiter,

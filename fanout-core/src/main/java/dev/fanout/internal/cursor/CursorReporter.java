@@ -5,6 +5,7 @@ import dev.fanout.ChildSpec;
 import dev.fanout.Event;
 import dev.fanout.FailureKind;
 import dev.fanout.Outcome;
+import dev.fanout.internal.cluster.UnknownEvent;
 import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.lag.HandlerTimes;
 import dev.fanout.internal.lag.PartitionFailureBuffer;
@@ -119,7 +120,7 @@ public final class CursorReporter implements HangListener {
                     cause);
         }
         if (failedOutcome instanceof Outcome.Unknown unknown) {
-            node.unknownEventHandler().accept(attachment.declared(), unknown.why());
+            node.unknownEventHandler().accept(attachment.declared(), UnknownEvent.of(event, unknown.why()));
         }
         node.listener().failed(child, partition, failures, cause, pause);
     }

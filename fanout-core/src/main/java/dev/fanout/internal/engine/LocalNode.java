@@ -14,6 +14,7 @@ import dev.fanout.internal.cluster.Reconciler;
 import dev.fanout.internal.cluster.Reconciler.Job;
 import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.cluster.RevokedLeaseTracker;
+import dev.fanout.internal.cluster.UnknownEvent;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.lag.LagMonitor;
 import dev.fanout.internal.rebuild.RebuildWorkerFactory;
@@ -440,6 +441,7 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         leasableResources = leasableResources.of(
                 survey.layout(), childRegistry.all(), survey.incarnation().no());
         surveyedAt = received;
+        rollouts.nodeCapabilities().onSurvey(survey, alive, membership.node().orElse(-1));
         if (rollouts.nodeCapabilities().replaced(leasableResources.replaced())) {
             changed();
         }
@@ -462,8 +464,8 @@ final class LocalNode<T> implements Reconciler.Jobs, Wakes.Hearer {
         rollouts.rateLimiter().sweep();
     }
 
-    private void leaveToOthers(String child, String why) {
-        if (rollouts.nodeCapabilities().giveUp(child, why)) {
+    private void leaveToOthers(String child, UnknownEvent event) {
+        if (rollouts.nodeCapabilities().giveUp(child, event)) {
             changed();
         }
     }

@@ -6,6 +6,9 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.Rate;
 import dev.fanout.RateLimits.Target;
 import dev.fanout.spi.Leases.Node;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -68,6 +71,20 @@ public final class Announcements {
 
     public static boolean lacksReset(Node node, String child) {
         return node.children().contains(withoutReset(child));
+    }
+
+    /** MUST encode the reason: a character that the database cannot store would block all of the node's entries. */
+    public static String givenUp(String child, String reason) {
+        return givenUpPrefix(child) + URLEncoder.encode(reason, StandardCharsets.UTF_8) + ")";
+    }
+
+    /** Returns why a node does not run a child that it declares. Nodes before 0.9 advertise no reason. */
+    public static Stream<String> reasonsToGiveUp(Node node, String child) {
+        return values(node, givenUpPrefix(child)).map(reason -> URLDecoder.decode(reason, StandardCharsets.UTF_8));
+    }
+
+    private static String givenUpPrefix(String child) {
+        return "#given-up(" + child + " ";
     }
 
     public static String dead(long node, long heartbeat) {

@@ -40,9 +40,10 @@ public enum ProblemKind {
             instead (`Status.deaf()`). The database answers.
             Remedy: Check [`direct(..)`](operations.md#connections) and the connection limits."""),
     UNOWNED(Rule.VARIES, """
-            The child receives nothing, because no live node declares it.
+            The child receives nothing, because no live node declares it, or the nodes have given it up, as after
+            `Outcome.unknown`. The cause then names the reason.
             `FanoutListener.unowned` reports it too.
-            Remedy: Start such a node. If you removed the child, run `fanout detach CHILD`."""),
+            Remedy: Start a node that can run the child. Only if you removed the child, run `fanout detach CHILD`."""),
     DUPLICATE_CHILD(Rule.RUNTIME_WARNING, """
             A second child has received every event too. Its name comes from an environment variable, and lacks the dashes.
             Remedy: Upgrade all nodes, run `fanout detach CHILD`, and check the target for duplicates."""),
@@ -376,6 +377,9 @@ public enum ProblemKind {
             The child can exceed its limit, because a node of a release without rate limits declares it.
             Remedy: Upgrade or stop that node.""");
 
+    /** The cause of {@link #UNOWNED} for a child that may be obsolete. */
+    public static final String UNDECLARED = "no running node declares this child";
+
     /** The validity of a report that only a repair or an operator ends. */
     public static final Duration UNTIL_RESOLVED = Duration.ofDays(36_500);
 
@@ -497,6 +501,11 @@ public enum ProblemKind {
     /** Returns what an operator sees, why, and the general remedy. A problem's own remedy also names its subject. */
     public String description() {
         return description;
+    }
+
+    /** Returns whether no node declares a problem's child. Only then may a remedy suggest detaching it. */
+    public static boolean isUndeclared(Problem problem) {
+        return UNOWNED.is(problem) && problem.cause().equals(UNDECLARED);
     }
 
     public Problem problem(String subject, String cause, String remedy) {

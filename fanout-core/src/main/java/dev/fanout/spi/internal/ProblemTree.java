@@ -195,8 +195,7 @@ public final class ProblemTree {
 
     /** A node that has stopped or was removed leaves no record, so its children are grouped by what they lack. */
     private Optional<Problem> sharedAbsence(Problem unowned) {
-        return found.stream().filter(UNOWNED::is).count() < 2
-                        || !unowned.cause().startsWith("no running node")
+        return found.stream().filter(ProblemKind::isUndeclared).count() < 2 || !ProblemKind.isUndeclared(unowned)
                 ? Optional.empty()
                 : Optional.of(NO_NODES.problem(
                         "children",

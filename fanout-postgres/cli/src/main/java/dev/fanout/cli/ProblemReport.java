@@ -4,6 +4,7 @@ package dev.fanout.cli;
 import dev.fanout.Inspector;
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
+import dev.fanout.spi.internal.ProblemKind;
 import dev.fanout.spi.internal.ProblemTree;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -116,7 +117,10 @@ final class ProblemReport {
             case "unowned" ->
                 hasNoNodes()
                         ? "start the application"
-                        : "start a node that declares it; if it is obsolete: " + session.command("detach", subject);
+                        : ProblemKind.isUndeclared(problem)
+                                ? "start a node that declares it; if it is obsolete: "
+                                        + session.command("detach", subject)
+                                : problem.remedy();
             case "store_down", "handler_failing" ->
                 "fix the cause; fanout retries, and may park an event: " + session.command("watch");
             case "parked_events" ->

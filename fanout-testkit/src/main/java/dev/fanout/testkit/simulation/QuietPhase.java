@@ -11,6 +11,7 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.Settings;
 import dev.fanout.Status.Problem;
+import dev.fanout.spi.internal.ProblemKind;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.simulation.QuietApplication.Call;
 import dev.fanout.testkit.simulation.QuietApplication.Symptom;
@@ -218,6 +219,9 @@ final class QuietPhase {
                         .noneMatch(problem -> problem.subject().startsWith(subject)
                                 && !problem.kind().equals("rebuilding"))) {
                     violated("is not listed after " + elapsed + ": " + problems);
+                }
+                if (symptom == Symptom.UNKNOWN && problems.stream().anyMatch(ProblemKind::isUndeclared)) {
+                    violated("is listed as undeclared after " + elapsed + ": " + problems);
                 }
             });
         }

@@ -57,7 +57,8 @@ final class ChildChecks {
             } else {
                 report.add(
                         severity(ProblemKind.UNOWNED),
-                        "No node runs child " + child + ": no live node declares it.",
+                        "No node runs child " + child
+                                + ": no live node declares it, or the nodes have given it up, as their logs then say.",
                         "Start a process that declares the child. If the child is obsolete, detach it, which discards its position:",
                         report.command("detach", child));
             }
