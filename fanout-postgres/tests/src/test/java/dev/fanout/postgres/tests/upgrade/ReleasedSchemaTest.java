@@ -42,7 +42,8 @@ class ReleasedSchemaTest {
         "library, 35",
         "shipping, 38",
         "orders, 39",
-        "payments, 40"
+        "payments, 40",
+        "support, 42"
     })
     void views_functions_and_migrations_are_unchanged_after_an_upgrade_and_in_a_new_database(
             String dump, int version, PostgresServer server) throws Exception {
