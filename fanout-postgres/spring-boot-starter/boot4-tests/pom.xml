@@ -25,7 +25,7 @@
     <!-- This module is built in the long profile only, and runs the starter's default and long tests there. -->
     <groups></groups>
     <excludedGroups></excludedGroups>
-    <!-- .ci/run sets boot4.skipTests, to run these tests only in its stage spring-boot-4. -->
+    <!-- .ci/run sets boot4.skipTests, to run these tests only in its stages long-starter and spring-boot-4. -->
     <skipTests>false</skipTests>
     <boot4.skipTests>${skipTests}</boot4.skipTests>
   </properties>
@@ -220,7 +220,6 @@
             <!-- These campaigns test the engine. Other tests cover transactions and shutdown on Boot 4. -->
             <exclude>**/DeliveryKillTest.java</exclude>
             <exclude>**/ReplicatedApplicationTest.java</exclude>
-            <exclude>**/RollingRestartTest.java</exclude>
           </excludes>
         </configuration>
       </plugin>

@@ -20,7 +20,6 @@ import org.junit.jupiter.api.Test;
 /** Applies migrations one after another, and counts the complete refreshes that each causes. */
 @FanoutTest
 @Tag("long")
-@Tag("slow")
 class MigrationsTest {
 
     private static final String SCHEMA = """

@@ -31,7 +31,6 @@ import org.springframework.context.ConfigurableApplicationContext;
  */
 @FanoutTest
 @Tag("long")
-@Tag("slow")
 class RollingRestartTest {
 
     private static final Duration CALL = Duration.ofMillis(200);
