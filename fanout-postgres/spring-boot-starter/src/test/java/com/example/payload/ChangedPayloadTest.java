@@ -4,9 +4,11 @@ package com.example.payload;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.fanout.Fanout;
 import dev.fanout.Upcaster;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
+import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.time.Duration;
@@ -15,6 +17,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
@@ -58,6 +61,26 @@ class ChangedPayloadTest {
         }
     }
 
+    /** Removes {@code email} and {@code cents}, renames {@code item}, and adds an object. */
+    @FanoutEvent(type = "order.placed", entity = "order", id = "id")
+    record WithObjects(String id, String product, Integer quantity) {}
+
+    @EnableAutoConfiguration
+    static class WithoutUpcaster {
+        final List<WithObjects> withObjects = new CopyOnWriteArrayList<>();
+        final List<Placed> withInt = new CopyOnWriteArrayList<>();
+
+        @FanoutHandler("objects")
+        void onObjects(WithObjects order) {
+            withObjects.add(order);
+        }
+
+        @FanoutHandler("int")
+        void onInt(Placed order) {
+            withInt.add(order);
+        }
+    }
+
     private static void publish(ApplicationContext context, Object event) {
         context.getBean(TransactionTemplate.class).executeWithoutResult(status -> context.publishEvent(event));
     }
@@ -78,5 +101,29 @@ class ChangedPayloadTest {
                     .untilAsserted(() -> assertThat(NewRelease.received)
                             .containsExactly(new Placed("1", "ada", "teapot", 25, 1), current));
         });
+    }
+
+    @Test
+    void without_an_upcaster_an_added_int_is_zero_on_boot_3_and_parks_on_boot_4(TestDatabase database) {
+        database.execute("drop schema if exists fanout cascade");
+        new ApplicationContextRunner()
+                .withBean(DataSource.class, database::dataSource, definition -> definition.setDestroyMethodName(""))
+                .withUserConfiguration(WithoutUpcaster.class)
+                // By default, a handler retries its only event for 15 minutes before parking it.
+                .withPropertyValues("fanout.undecided-for=100ms", "fanout.retry-backoff=10ms")
+                .run(context -> {
+                    Fanout<?> fanout = context.getBean(Fanout.class);
+                    WithoutUpcaster handlers = context.getBean(WithoutUpcaster.class);
+                    publish(context, new OldPlaced("1", "ada", "teapot", 25));
+                    Drained.await(fanout, Duration.ofSeconds(60));
+
+                    assertThat(handlers.withObjects).containsExactly(new WithObjects("1", null, null));
+                    if (SpringBootVersion.getVersion().startsWith("3.")) {
+                        assertThat(handlers.withInt).containsExactly(new Placed("1", "ada", null, 25, 0));
+                    } else {
+                        assertThat(handlers.withInt).isEmpty();
+                        assertThat(fanout.children().parked("int")).hasSize(1);
+                    }
+                });
     }
 }
