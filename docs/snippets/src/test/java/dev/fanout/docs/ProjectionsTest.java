@@ -20,9 +20,8 @@ import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Nested;
@@ -33,9 +32,16 @@ import org.junit.jupiter.api.Test;
 class ProjectionsTest {
 
     private final TestDatabase database;
+    private final DataSource reporting;
 
     ProjectionsTest(TestDatabase database) {
         this.database = database;
+        this.reporting = database.pool(1);
+    }
+
+    private void createReportTable() {
+        database.execute(
+                "create table if not exists name_report (id text primary key, name text, version bigint); delete from name_report");
     }
 
     // snippet: transactional
@@ -55,38 +61,45 @@ class ProjectionsTest {
     // end
 
     // snippet: self-gated
-    static final class NamesCache implements Projection {
-
-        private final Map<String, Entry> cache = new ConcurrentHashMap<>();
-
-        record Entry(long version, boolean deleted, String name) {}
+    record NamesReport(DataSource reporting) implements Projection {
 
         @Override
-        public Outcome apply(Event event) {
-            Entry entry = new Entry(
-                    event.gateVersion(), event.deleted(), event.payload().json());
-            // Keep the higher version, so that a late write cannot replace a newer one.
-            cache.merge(event.entity().id(), entry, (old, next) -> next.version() > old.version() ? next : old);
+        public Outcome apply(Event event) throws SQLException {
+            try (Connection connection = reporting.getConnection();
+                    PreparedStatement upsert = connection.prepareStatement("""
+                            insert into name_report (id, name, version) values (?, ?, ?)
+                            on conflict (id) do update set name = excluded.name, version = excluded.version
+                             where name_report.version < excluded.version
+                            """)) {
+                upsert.setString(1, event.entity().id());
+                // A deleted asset keeps its row, so that a late write cannot restore it.
+                upsert.setString(2, event.deleted() ? null : event.payload().as(String.class));
+                upsert.setLong(3, event.gateVersion());
+                upsert.executeUpdate();
+            }
             return Outcome.applied();
         }
 
         @Override
-        public void reset() {
-            cache.clear();
+        public void reset() throws SQLException {
+            try (Connection connection = reporting.getConnection();
+                    Statement sql = connection.createStatement()) {
+                sql.execute("delete from name_report");
+            }
         }
     }
     // end
 
     @Test
-    void derived_rows_and_a_cache_follow_the_primary() throws Exception {
+    void derived_rows_and_a_report_follow_the_primary() throws Exception {
         database.execute("create table asset_name (id text primary key, name text not null)");
-        NamesCache cache = new NamesCache();
+        createReportTable();
         DataSource dataSource = database.pool(5);
         // snippet: declare-projections
         var store = PostgresStore.of(dataSource);
         Fanout<Connection> fanout = Fanout.builder(store).stream("assets", s -> s.entities("asset"))
                 .child("names-table", c -> c.of("assets").transactional(new NamesTable()))
-                .child("names-cache", c -> c.of("assets").selfGated(cache))
+                .child("names-report", c -> c.of("assets").selfGated(new NamesReport(reporting)))
                 .build();
         fanout.start();
         // end
@@ -96,29 +109,17 @@ class ProjectionsTest {
             Drained.await(fanout, Duration.ofSeconds(30));
         }
         assertThat(database.text("select name from asset_name where id = '42'")).isEqualTo("pump-7");
-        assertThat(cache.cache.get("42").name()).isEqualTo("\"pump-7\"");
+        assertThat(database.text("select name from name_report where id = '42'"))
+                .isEqualTo("pump-7");
     }
 
     @Nested
-    class NamesCacheContract extends ProjectionContract {
-
-        private final NamesCache cache = new NamesCache();
-        private boolean broken;
+    class NamesReportContract extends ProjectionContract {
 
         @Override
         protected Projection projection() {
-            cache.reset();
-            return new Projection() {
-                @Override
-                public Outcome apply(Event event) {
-                    return broken ? Outcome.retry(Duration.ofSeconds(1)) : cache.apply(event);
-                }
-
-                @Override
-                public void reset() {
-                    cache.reset();
-                }
-            };
+            createReportTable();
+            return new NamesReport(reporting);
         }
 
         @Override
@@ -128,23 +129,26 @@ class ProjectionsTest {
 
         @Override
         protected @Nullable Object read(EntityRef entity) {
-            NamesCache.Entry entry = cache.cache.get(entity.id());
-            return entry == null || entry.deleted() ? null : entry.name();
+            return database
+                    .column("select name from name_report where id = ? and name is not null", entity.id())
+                    .stream()
+                    .findFirst()
+                    .orElse(null);
         }
 
         @Override
         protected Object readAll() {
-            return cache.cache.size();
+            return database.number("select count(*) from name_report");
         }
 
         @Override
         protected void breakStore() {
-            broken = true;
+            database.execute("alter table name_report add constraint broken check (false) not valid");
         }
 
         @Override
         protected void mendStore() {
-            broken = false;
+            database.execute("alter table name_report drop constraint broken");
         }
     }
 
