@@ -67,6 +67,17 @@ class DocumentsTest {
         assertThat(words).as("words in docs/guide, including code").isBetween(1L, 12_000L);
     }
 
+    @Test
+    void no_paragraph_list_item_or_table_row_has_more_than_80_words() throws IOException {
+        for (Path page : SnippetsTest.documents()) {
+            String prose = Files.readString(page).replaceAll("(?s)```.*?```", "");
+            assertThat(prose.split("\\n\\s*\\n|\\n(?= *(- |\\d+\\. |\\|))", -1))
+                    .as("paragraphs of %s", page)
+                    .filteredOn(paragraph -> paragraph.strip().split("\\s+", -1).length > 80)
+                    .isEmpty();
+        }
+    }
+
     /** As they are named in links. */
     private static List<String> headings(Path document) throws IOException {
         return Files.readAllLines(document).stream()
