@@ -350,6 +350,7 @@
         <artifactId>jooq</artifactId>
         <version>${jooq.version}</version>
       </dependency>
+      <!-- For the examples' indexes. -->
       <dependency>
         <groupId>org.apache.lucene</groupId>
         <artifactId>lucene-core</artifactId>
@@ -568,6 +569,7 @@
             </execution>
           </executions>
         </plugin>
+        <!-- Makes the published POMs self-contained. -->
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>flatten-maven-plugin</artifactId>
@@ -682,6 +684,7 @@
       </properties>
       <build>
         <plugins>
+          <!-- Reads the list of tests that are exempt from full static analysis. -->
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>properties-maven-plugin</artifactId>

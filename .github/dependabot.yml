@@ -11,7 +11,7 @@ updates:
       # A new major version can need a newer Java, or end the support of a Spring Boot line.
       - dependency-name: '*'
         update-types: ['version-update:semver-major']
-      # docs/maintainers/dependencies.md gives the reasons for these.
+      # pom.xml gives the reasons for these.
       - dependency-name: com.google.errorprone:*
       - dependency-name: org.jooq:*
         update-types: ['version-update:semver-minor']

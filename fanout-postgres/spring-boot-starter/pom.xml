@@ -141,6 +141,7 @@
       <artifactId>fanout-testkit</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- The libraries in test scope test fanout inside applications that use them. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-web</artifactId>
@@ -151,6 +152,7 @@
       <artifactId>spring-boot-starter-security</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- For the recipe of a local cache. -->
     <dependency>
       <groupId>com.github.ben-manes.caffeine</groupId>
       <artifactId>caffeine</artifactId>
@@ -161,6 +163,7 @@
       <artifactId>jcache</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- With Caffeine's jcache, a real second-level cache, to test that JPA loaders bypass it. -->
     <dependency>
       <groupId>org.hibernate.orm</groupId>
       <artifactId>hibernate-jcache</artifactId>
@@ -172,6 +175,7 @@
       <artifactId>spring-webflux</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- Tests the rules for transient failures with real exceptions. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-mail</artifactId>
@@ -197,6 +201,7 @@
       <artifactId>spring-boot-starter-json</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- This registry, the bridge and datasource-micrometer test meter names and trace propagation. -->
     <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-registry-prometheus</artifactId>
@@ -219,6 +224,7 @@
       <version>${spring-modulith.version}</version>
       <scope>test</scope>
     </dependency>
+    <!-- Modulith's modules test the recipes for moving from it. -->
     <dependency>
       <groupId>org.springframework.modulith</groupId>
       <artifactId>spring-modulith-events-jdbc</artifactId>
@@ -238,6 +244,7 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <!-- This and Resilience4j's annotations test handlers with retry advice. -->
     <dependency>
       <groupId>org.springframework.retry</groupId>
       <artifactId>spring-retry</artifactId>

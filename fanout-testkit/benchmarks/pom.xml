@@ -263,6 +263,7 @@
       </dependencies>
       <build>
         <plugins>
+          <!-- Adds this profile's sources. -->
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>build-helper-maven-plugin</artifactId>

@@ -97,6 +97,7 @@
         </property>
       </activation>
       <dependencies>
+        <!-- The sample application reads its index through a repository. -->
         <dependency>
           <groupId>org.springframework.boot</groupId>
           <artifactId>spring-boot-starter-data-elasticsearch</artifactId>
