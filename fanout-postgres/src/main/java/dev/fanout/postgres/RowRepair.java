@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>A transactional projection need not be idempotent. It runs in a transaction that is rolled back, and only the row that
  *       it produced is written. So its counters, its other tables and its appends are not repeated.
  * </ul>
+ *
+ * <p>A row's transaction id shows whether the last delivery wrote it. For an external projection, the row's version
+ * is lowered for the call, and a second call finds the columns that accumulate.
  */
 final class RowRepair {
 

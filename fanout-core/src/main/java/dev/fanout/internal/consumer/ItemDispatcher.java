@@ -41,6 +41,10 @@ import org.jspecify.annotations.Nullable;
  * for one item of the noisy tenant, not for all items of an entity.
  * <p>An item whose lease may have expired is never started, because another consumer may have handled it and its
  * successors. Waiting items are released when all threads are in long calls, because other consumers may be idle.
+ *
+ * <p>The consumer passes 64 consecutive poison items without a pause, and 200 in 90 seconds. Before it assumes an
+ * outage, a consumer of a single instance tries up to 600 further items at 100 a minute, in case they are a run of
+ * poison items.
  */
 final class ItemDispatcher {
 

@@ -28,6 +28,11 @@ import java.util.stream.Collectors;
  * the child may still hold it: see {@link OfChild#unrecorded()}, or an earlier worker delivered an event to an external
  * store and wrote no checkpoint. The tombstone then passes as a precaution, unless the types of every release's
  * filter rule the entity out.
+ *
+ * <p>That is the case if the entity is older than the attachment, or the child needs a rebuild or has discarded
+ * events. It is also the case if an event was pending for an external projection when its partition changed owner,
+ * resumed or was created by a repartition. If a history window has removed events of the entity, the tombstone goes
+ * to every stream whose window has removed events of that type.
  */
 public final class ChildTombstoneRouter {
 

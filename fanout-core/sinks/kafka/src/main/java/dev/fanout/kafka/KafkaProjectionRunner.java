@@ -36,6 +36,10 @@ import org.jspecify.annotations.Nullable;
  * {@link #problems()} and the log name the topic, partition and offset.
  *
  * <p>Thread-safe.
+ *
+ * <p>The runner polls on a thread of its own. A projection that overrides the batch method starts with 16 events, and
+ * its batches double while a call takes less than a quarter of the handler timeout. No call starts unless a commit
+ * has succeeded within two thirds of {@code session.timeout.ms}, or of a shorter {@code max.poll.interval.ms}.
  */
 public final class KafkaProjectionRunner implements AutoCloseable {
 

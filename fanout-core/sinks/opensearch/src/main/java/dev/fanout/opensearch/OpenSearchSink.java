@@ -37,6 +37,8 @@ import org.opensearch.client.opensearch.OpenSearchClient;
  * entity. A document that the index refuses parks its entity. An outage, throttling or an authentication error parks
  * nothing.
  *
+ * <p>A real delete would not stop a late write, because the server forgets the version after {@code index.gc_deletes}.
+ *
  * <p>The sink supports rebuilds in place, blue/green rebuilds and drills, and is its own {@link Inventory} and
  * {@link AuditedStore}, so {@link ChildSpec#audit()} compares and repairs its documents. It is
  * thread-safe and never closes the client. {@link Builder#id}, {@link Builder#routing} and {@link Builder#existingIndex}
