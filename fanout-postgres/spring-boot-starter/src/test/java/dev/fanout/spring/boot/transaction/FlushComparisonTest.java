@@ -63,7 +63,7 @@ class FlushComparisonTest {
     /** None of these publishes a stored event. */
     private static final List<BiConsumer<Workload, Ledger>> UNRELATED = List.of(
             (app, ledger) -> ledger.amount = -1,
-            (app, ledger) -> ledger.beforeUpdate = FlushComparisonTest::reject,
+            (app, ledger) -> app.entities.find(Ledger.Closed.class, ledger.id).amount++,
             (app, ledger) -> ledger.afterUpdate = FlushComparisonTest::reject,
             (app, ledger) -> ledger.afterUpdate = () -> ledger.amount++,
             (app, ledger) -> app.jdbc.update("update ledger set version = 9 where id = ?", ledger.id),

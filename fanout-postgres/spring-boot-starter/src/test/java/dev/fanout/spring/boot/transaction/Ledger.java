@@ -46,6 +46,21 @@ class Ledger {
         }
     }
 
+    /** The same row, with a callback that rejects every update. */
+    @Entity(name = "ClosedLedger")
+    @Table(name = "ledger")
+    static class Closed {
+        @Id
+        int id;
+
+        int amount;
+
+        @PreUpdate
+        void updating() {
+            throw new Workload.Rejected();
+        }
+    }
+
     @Embeddable
     static class Details {
         @Convert(converter = NoteConverter.class)
@@ -70,15 +85,7 @@ class Ledger {
     Document json;
 
     @Transient
-    Runnable beforeUpdate = () -> {};
-
-    @Transient
     Runnable afterUpdate = () -> {};
-
-    @PreUpdate
-    void updating() {
-        beforeUpdate.run();
-    }
 
     @PostUpdate
     void updated() {
