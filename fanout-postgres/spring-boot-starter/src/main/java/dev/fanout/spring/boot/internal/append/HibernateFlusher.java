@@ -2,6 +2,7 @@
 package dev.fanout.spring.boot.internal.append;
 
 import static org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer.UNFETCHED_PROPERTY;
+import static org.hibernate.property.access.internal.PropertyAccessStrategyBackRefImpl.UNKNOWN;
 
 import jakarta.persistence.EntityManager;
 import java.util.ArrayList;
@@ -12,6 +13,9 @@ import java.util.Objects;
 import org.hibernate.SessionEventListener;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.event.spi.EventEngine;
+import org.hibernate.event.spi.EventType;
+import org.hibernate.jpa.event.spi.CallbackType;
 import org.hibernate.type.BasicType;
 import org.hibernate.type.CompositeType;
 import org.hibernate.type.Type;
@@ -24,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Hibernate compares a converted or JSON attribute with a copy. If its class has no {@code equals}, the entity is dirty at every
  * flush, and each flush that fanout adds would raise its version once more. While such an entity would store the same values, this
  * class replaces its snapshot with its current state for the length of a flush. It leaves all other sessions and entities alone.
+ *
+ * <p>Application code that runs before an update can derive a value from anything, such as a total from other entities. Skipping that
+ * update would store a stale value, so such an entity gets the extra version step instead.
  */
 @SuppressWarnings("serial") // a session does not serialize its listeners
 public final class HibernateFlusher implements SessionEventListener {
@@ -55,7 +62,8 @@ public final class HibernateFlusher implements SessionEventListener {
             Object[] snapshot = managed.getValue().getLoadedState();
             var persister = managed.getValue().getPersister();
             if (snapshot != null
-                    && !same(persister.getPropertyTypes(), snapshot, persister.getValues(managed.getKey()), false)) {
+                    && !same(persister.getPropertyTypes(), snapshot, persister.getValues(managed.getKey()), false)
+                    && !mayChangeBeforeUpdate(session, managed.getKey())) {
                 dirty.add(managed.getKey());
             }
         }
@@ -65,6 +73,17 @@ public final class HibernateFlusher implements SessionEventListener {
                     : new HibernateFlusher(session);
             listener.dirtyAfterFlush = dirty;
         }
+    }
+
+    private static boolean mayChangeBeforeUpdate(SessionImplementor session, Object entity) {
+        EventEngine events = session.getFactory().getEventEngine();
+        List<Object> hooks = new ArrayList<>(List.of(session.getInterceptor()));
+        events.getListenerRegistry()
+                .getEventListenerGroup(EventType.PRE_UPDATE)
+                .fireEventOnEachListener(hooks, (listener, all) -> all.add(listener));
+        // Hibernate's own hooks, such as those for validation and Envers, change no value.
+        return hooks.stream().anyMatch(hook -> !hook.getClass().getName().startsWith("org.hibernate."))
+                || events.getCallbackRegistry().hasRegisteredCallbacks(entity.getClass(), CallbackType.PRE_UPDATE);
     }
 
     @Override
@@ -113,9 +132,10 @@ public final class HibernateFlusher implements SessionEventListener {
         return true;
     }
 
-    @SuppressWarnings("ReferenceEquality") // Hibernate compares associations and its marker by identity
+    @SuppressWarnings("ReferenceEquality") // Hibernate compares associations and its markers by identity
     private static boolean same(Type type, @Nullable Object first, @Nullable Object second, boolean asStored) {
-        if (first == second) {
+        // UNKNOWN stands for the key or index that a parent's collection writes. The entity has no such attribute.
+        if (first == second || first == UNKNOWN || second == UNKNOWN) {
             return true;
         }
         if (first == null
