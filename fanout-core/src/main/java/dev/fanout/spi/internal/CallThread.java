@@ -1,12 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spi.internal;
 
-import java.util.Arrays;
-import java.util.Set;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.locks.LockSupport;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.lang.StackWalker.StackFrame;
+import java.util.List;
 import java.util.regex.Pattern;
 
 /**
@@ -25,16 +21,13 @@ public final class CallThread extends Thread {
         NOTICED
     }
 
-    /** Code that puts the flag aside and always finishes its work: class loading, locks, joins and logging. */
-    private static final Pattern UNINTERRUPTIBLE = Pattern.compile(
-            "java\\.lang\\.ClassLoader#|java\\.util\\.concurrent\\.(locks\\.|CompletableFuture#waitingGet)"
-                    + "|ch\\.qos\\.logback\\.|org\\.apache\\.logging\\.");
+    /** Code that always finishes its work, whatever the code that it calls does with the flag: class loading and logging. */
+    private static final Pattern UNINTERRUPTIBLE =
+            Pattern.compile("java\\.lang\\.ClassLoader#|ch\\.qos\\.logback\\.|org\\.apache\\.logging\\.");
 
-    /** An interrupt ends a blocking read or write of a channel with an {@code IOException}, and leaves the flag set. */
-    private static final Pattern CHANNEL = Pattern.compile("sun\\.nio\\.ch\\.\\w+ChannelImpl#");
-
-    private static final Set<Class<?>> LOCKS =
-            Set.of(ReentrantLock.class, ReentrantReadWriteLock.class, Semaphore.class);
+    /** Where {@code java.base} drops work and leaves the flag set: it closes a channel, or cancels a closing executor's tasks. */
+    private static final Pattern DROPS_WORK = Pattern.compile(
+            "java\\.nio\\.channels\\.spi\\.|sun\\.nio\\.ch\\.\\w+ChannelImpl#|java\\.util\\.concurrent\\.\\w+#close");
 
     private volatile Interrupt interrupt = Interrupt.NONE;
 
@@ -50,13 +43,6 @@ public final class CallThread extends Thread {
         } else {
             thread.interrupt();
         }
-    }
-
-    /** Returns whether a thread waits for a monitor, a lock or a semaphore, which another call may hold. */
-    public static boolean waitsForLock(Thread thread) {
-        Object blocker = LockSupport.getBlocker(thread);
-        return thread.getState() == State.BLOCKED
-                || (blocker != null && LOCKS.contains(blocker.getClass().getNestHost()));
     }
 
     /** Returns whether the current thread's call has noticed an interrupt so far. False on another kind of thread. */
@@ -82,12 +68,27 @@ public final class CallThread extends Thread {
 
     private void send() {
         // A second interrupt would hide that the flag was cleared.
-        interrupt = interrupt == Interrupt.NONE && !isIn(CHANNEL) ? Interrupt.SENT : Interrupt.NOTICED;
+        interrupt = interrupt == Interrupt.NONE && !isIn(DROPS_WORK, List.of(getStackTrace()))
+                ? Interrupt.SENT
+                : Interrupt.NOTICED;
         super.interrupt();
     }
 
-    private boolean isIn(Pattern code) {
-        return Arrays.stream(getStackTrace())
+    /** Returns whether the caller only puts the flag aside. The JDK does so in many places, which differ between versions. */
+    private static boolean callerContinues() {
+        List<StackTraceElement> stack = StackWalker.getInstance(StackWalker.Option.SHOW_HIDDEN_FRAMES)
+                .walk(frames -> frames.skip(2)
+                        .map(StackFrame::toStackTraceElement)
+                        .dropWhile(frame -> frame.getClassName().matches("(java|jdk)\\.\\w+\\.(invoke|reflect)\\..*"))
+                        .toList());
+        List<StackTraceElement> jdk = stack.stream()
+                .takeWhile(frame -> "java.base".equals(frame.getModuleName()))
+                .toList();
+        return isIn(UNINTERRUPTIBLE, stack) || (!jdk.isEmpty() && !isIn(DROPS_WORK, jdk));
+    }
+
+    private static boolean isIn(Pattern code, List<StackTraceElement> frames) {
+        return frames.stream()
                 .anyMatch(frame -> code.matcher(frame.getClassName() + "#" + frame.getMethodName())
                         .lookingAt());
     }
@@ -98,7 +99,7 @@ public final class CallThread extends Thread {
 
     @Override
     public void interrupt() {
-        if (interrupt == Interrupt.SENT && !(equals(currentThread()) && isIn(UNINTERRUPTIBLE))) {
+        if (interrupt == Interrupt.SENT && !(equals(currentThread()) && callerContinues())) {
             interrupt = Interrupt.NOTICED;
         }
         super.interrupt();
@@ -107,7 +108,7 @@ public final class CallThread extends Thread {
     @Override
     public boolean isInterrupted() {
         boolean isSet = super.isInterrupted();
-        if (isSet && interrupt == Interrupt.SENT && equals(currentThread()) && !isIn(UNINTERRUPTIBLE)) {
+        if (isSet && interrupt == Interrupt.SENT && equals(currentThread()) && !callerContinues()) {
             interrupt = Interrupt.NOTICED;
         }
         return isSet;

@@ -6,14 +6,16 @@ import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.Platform;
-import dev.fanout.spi.internal.CallThread;
 import dev.fanout.spi.internal.engine.SharedTransaction;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -134,10 +136,19 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
         try (NamedStatement query = storeContext.prepare(observer, "cursor/find-conflict")) {
             query.set("pid", pid)
                     .set("millis", maxWaitMillis)
-                    .set("waits_in_java", CallThread.waitsForLock(handlerThread))
+                    .set("waits_in_java", waitsInJava())
                     .set("own_millis", storeContext.idleLimit().toMillis());
             return query.results().any();
         }
+    }
+
+    /** Returns whether the handler waits for a monitor, a lock or a semaphore, which PostgreSQL cannot see. */
+    private boolean waitsInJava() {
+        Object blocker = LockSupport.getBlocker(handlerThread);
+        return handlerThread.getState() == Thread.State.BLOCKED
+                || (blocker != null
+                        && Set.of(ReentrantLock.class, ReentrantReadWriteLock.class, Semaphore.class)
+                                .contains(blocker.getClass().getNestHost()));
     }
 
     /** Runs a step that acts on the delivery's session, for which {@link #close} waits. Returns whether it ran. */
