@@ -3,6 +3,7 @@ package dev.fanout.cli;
 
 import dev.fanout.StartRefusedException;
 import dev.fanout.documents.Documents;
+import dev.fanout.spi.internal.RefusalReason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -87,7 +88,7 @@ final class TriggerSqlCommand implements Action {
             return Exit.OK;
         } catch (StartRefusedException refused) {
             String message = String.valueOf(refused.getMessage());
-            String remedy = message.contains("(..)")
+            String remedy = RefusalReason.DOCUMENT_SETTINGS.matches(refused)
                     ? "The matching options are --table, --lookup, --unwatched, --refresh-all-on, --id-columns and"
                             + " --columns. Give the application's definition the same settings."
                     : "";

@@ -181,6 +181,20 @@ class DocumentWatchesTest {
     }
 
     @Test
+    void only_a_refusal_of_the_settings_lists_the_matching_options() {
+        assertThat(run("documents trigger-sql product --view product_document --id-columns absent")
+                        .exits(4)
+                        .err())
+                .contains("has no column absent", "The matching options");
+        assertThat(run(VIEW + " --unwatched absent").exits(4).err()).contains("The matching options");
+        assertThat(run("documents trigger-sql product --view", "\"absent(..)\"")
+                        .exits(4)
+                        .err())
+                .contains("absent(..)", "does not exist")
+                .doesNotContain("The matching options");
+    }
+
+    @Test
     void a_refusal_names_the_options_and_prints_no_sql() {
         Run unbound = run(VIEW).exits(4);
 

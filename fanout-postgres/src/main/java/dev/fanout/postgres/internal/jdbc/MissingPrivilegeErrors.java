@@ -3,6 +3,7 @@ package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.FanoutException;
 import dev.fanout.StartRefusedException;
+import dev.fanout.spi.internal.RefusalReason;
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 public final class MissingPrivilegeErrors {
 
     /** Ends a refusal with the remedy that needs no DBA. */
-    public static final String FLYWAY_REMEDY =
+    private static final String FLYWAY_REMEDY =
             ". Alternatively, let the application's Flyway migrate the schema and grant"
                     + " the privileges: set fanout.migration=flyway in Spring Boot, or add FanoutCallback to Flyway";
 
@@ -18,6 +19,11 @@ public final class MissingPrivilegeErrors {
 
     public static StartRefusedException refused(StoreContext storeContext, String role, String missing) {
         return refused(storeContext, role, missing, null);
+    }
+
+    /** Returns a refusal for a missing migration or grant, and adds Flyway as a remedy. */
+    public static StartRefusedException schemaNotPrepared(String message, @Nullable Throwable cause) {
+        return RefusalReason.SCHEMA_NOT_PREPARED.mark(new StartRefusedException(message + FLYWAY_REMEDY, cause));
     }
 
     /** Converts an SQL failure to a {@link StartRefusedException}. Returns outages and other failures unchanged. */
@@ -38,11 +44,11 @@ public final class MissingPrivilegeErrors {
     private static StartRefusedException refused(
             StoreContext storeContext, String role, String missing, @Nullable Throwable cause) {
         String schema = storeContext.schema().value();
-        return new StartRefusedException(
+        return schemaNotPrepared(
                 "role " + role + " lacks " + missing
                         + ": grant it, or let a DBA run the script of PostgresStore.script() and make " + role
                         + " a member of " + schema + "_appender (append only) or " + schema + "_runner"
-                        + " (or of the same roles under the prefix that the script was given)" + FLYWAY_REMEDY,
+                        + " (or of the same roles under the prefix that the script was given)",
                 cause);
     }
 }

@@ -2,6 +2,7 @@
 package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.StartRefusedException;
+import dev.fanout.spi.internal.RefusalReason;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -54,8 +55,9 @@ public record ServerInfo(
 
     private static void refuseUnsupportedSettings(Connection connection, ResultSet row) throws SQLException {
         if (connection.isReadOnly()) {
-            throw new StartRefusedException("the DataSource returns read-only connections, and the store writes:"
-                    + " remove readOnly=true from the JDBC URL and from the pool's settings");
+            throw RefusalReason.READ_ONLY.mark(
+                    new StartRefusedException("the DataSource returns read-only connections, and the store writes:"
+                            + " remove readOnly=true from the JDBC URL and from the pool's settings"));
         }
         if (!row.getBoolean("array_nulls")) {
             throw new StartRefusedException("array_nulls is off, so the server would read a null in an array parameter"
@@ -79,8 +81,9 @@ public record ServerInfo(
                     "PostgreSQL " + displayVersion + " is older than 15, the oldest supported: upgrade");
         }
         if (readOnly) {
-            throw new StartRefusedException("sessions of role " + role + " are read-only, and a store writes:"
-                    + " set default_transaction_read_only to off, and the pool's read-only flag");
+            throw RefusalReason.READ_ONLY.mark(
+                    new StartRefusedException("sessions of role " + role + " are read-only, and a store writes:"
+                            + " set default_transaction_read_only to off, and the pool's read-only flag"));
         }
         return this;
     }

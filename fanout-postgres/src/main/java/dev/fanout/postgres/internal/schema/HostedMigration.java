@@ -7,11 +7,11 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
 import dev.fanout.postgres.MigrationMode;
 import dev.fanout.postgres.internal.jdbc.DirectConnections;
-import dev.fanout.postgres.internal.jdbc.MissingPrivilegeErrors;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.Declaration;
 import dev.fanout.spi.Layout;
+import dev.fanout.spi.internal.RefusalReason;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -68,7 +68,7 @@ public final class HostedMigration implements AutoCloseable {
         try {
             stored = opener.migrate();
         } catch (StartRefusedException e) {
-            if (!String.valueOf(e.getMessage()).endsWith(MissingPrivilegeErrors.FLYWAY_REMEDY)) {
+            if (!RefusalReason.SCHEMA_NOT_PREPARED.matches(e)) {
                 throw e;
             }
             throw new StartRefusedException(

@@ -84,9 +84,11 @@ final class Migrations {
             refuseForeignObjects();
         }
         if (mode == MigrationMode.VALIDATE) {
-            throw new StartRefusedException("schema " + schema() + " has " + applied.size() + " of the " + wanted.size()
-                    + " migrations of this release, and the mode is VALIDATE: let a DBA run the script of "
-                    + scriptFor(applied) + ", or use MigrationMode.MIGRATE" + MissingPrivilegeErrors.FLYWAY_REMEDY);
+            throw MissingPrivilegeErrors.schemaNotPrepared(
+                    "schema " + schema() + " has " + applied.size() + " of the " + wanted.size()
+                            + " migrations of this release, and the mode is VALIDATE: let a DBA run the script of "
+                            + scriptFor(applied) + ", or use MigrationMode.MIGRATE",
+                    null);
         }
         try {
             applyWhenUnblocked(serverInfo, wanted);
@@ -95,10 +97,10 @@ final class Migrations {
             throw e;
         } catch (FanoutException e) {
             if (!applied.isEmpty() && e.getCause() instanceof SQLException sql && SqlFailures.forbidden(sql)) {
-                throw new StartRefusedException(
+                throw MissingPrivilegeErrors.schemaNotPrepared(
                         "schema " + schema() + " needs an upgrade, which role " + serverInfo.role() + " may not run ("
                                 + SqlFailures.reason(sql) + "): start once as the schema's owner, or let a DBA run the"
-                                + " script of " + scriptFor(applied) + MissingPrivilegeErrors.FLYWAY_REMEDY,
+                                + " script of " + scriptFor(applied),
                         e);
             }
             throw MissingPrivilegeErrors.toStartFailure(storeContext, serverInfo.role(), e);

@@ -17,6 +17,7 @@ import dev.fanout.postgres.internal.topology.LayoutRegistry;
 import dev.fanout.postgres.internal.topology.RestoredDatabaseRepair;
 import dev.fanout.spi.Declaration;
 import dev.fanout.spi.Layout;
+import dev.fanout.spi.internal.RefusalReason;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -139,7 +140,7 @@ public final class StoreOpener {
 
     private void refuseOrWarnAboutStandby() {
         if (!waitingForDatabase) {
-            throw new StartRefusedException(StandbyGuard.REFUSED);
+            throw RefusalReason.READ_ONLY.mark(new StartRefusedException(StandbyGuard.REFUSED));
         }
         if (!standbyLogged) {
             standbyLogged = true;

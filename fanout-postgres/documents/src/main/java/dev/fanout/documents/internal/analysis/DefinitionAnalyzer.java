@@ -178,7 +178,9 @@ public final class DefinitionAnalyzer {
         List<Column> columns = catalog.columns(from, 0);
         List<Column> id = new ArrayList<>();
         for (String name : definition.idColumns) {
-            id.add(column(columns, name, subject, "select it, or call idColumns(..)"));
+            id.add(CatalogReader.find(columns, name)
+                    .orElseThrow(() -> definition.refusedSettings(
+                            noColumn(columns, name, subject) + "; select it, or call idColumns(..)")));
         }
         return new DocumentQuery(
                 from,
@@ -274,7 +276,7 @@ public final class DefinitionAnalyzer {
                     }
                 });
         if (watches.isEmpty() && reads.stream().noneMatch(Read::holdsRows)) {
-            throw definition.refused(
+            throw definition.refusedSettings(
                     "nothing notices changes, because the query reads no table itself; call table(..) or events(..)");
         }
         for (Watch watch : watches) {
@@ -303,7 +305,7 @@ public final class DefinitionAnalyzer {
         subject = "table " + oneLine(name);
         Relation relation = relation("table", name);
         if (!relation.kind().matches("[rp]")) {
-            throw definition.refused(oneLine(name) + " is not a table, so it cannot have triggers;"
+            throw definition.refusedSettings(oneLine(name) + " is not a table, so it cannot have triggers;"
                     + " watch the tables that it reads, or name it in unwatched(..)");
         }
         return relation;
@@ -379,7 +381,7 @@ public final class DefinitionAnalyzer {
                     && !name.equals(ClockCheck.CLOCK)
                     && readingFunctions.stream().noneMatch(function -> isFunction(function, name))
                     && reads.stream().noneMatch(read -> !read.isRelation() && isFunction(read.name(), name))) {
-                throw definition.refused("unwatched(..) names " + oneLine(name)
+                throw definition.refusedSettings("unwatched(..) names " + oneLine(name)
                         + ", which is neither a table nor a function of the query; correct the name");
             }
         }
@@ -398,7 +400,7 @@ public final class DefinitionAnalyzer {
         if (!missing.isEmpty() && definition.usesTriggers()) {
             Remedies remedies = new Remedies(definition);
             remedies.refreshAllOn.addAll(missing);
-            throw definition.refused("the query reads " + oneLine(String.join(", ", missing))
+            throw definition.refusedSettings("the query reads " + oneLine(String.join(", ", missing))
                     + ", whose changes would be missed; add table(..) for each, or unwatched(..) if it never changes;"
                     + " to refresh all documents after each change instead, " + remedies);
         }
@@ -417,7 +419,7 @@ public final class DefinitionAnalyzer {
         for (Map.Entry<String, List<String>> entry : definition.columns.entrySet()) {
             Relation table = relation("table", entry.getKey());
             if (!watched.containsKey(table)) {
-                throw definition.refused(
+                throw definition.refusedSettings(
                         "columns(..) names " + oneLine(entry.getKey()) + "; also add table(..) for it");
             }
             List<Column> all = catalog.columns(table);
@@ -607,7 +609,10 @@ public final class DefinitionAnalyzer {
 
     private Column column(List<Column> columns, String name, String owner, String remedy) {
         return CatalogReader.find(columns, name)
-                .orElseThrow(() -> definition.refused(owner + " has no column " + oneLine(name) + ", only "
-                        + CatalogReader.names(columns) + "; " + remedy));
+                .orElseThrow(() -> definition.refused(noColumn(columns, name, owner) + "; " + remedy));
+    }
+
+    private static String noColumn(List<Column> columns, String name, String owner) {
+        return owner + " has no column " + oneLine(name) + ", only " + CatalogReader.names(columns);
     }
 }

@@ -103,14 +103,14 @@ final class WatchPlanner {
                 ? ""
                 : "run `" + String.join(" ", grants)
                         + "`, because lookups read tables as the node's role, also behind a view; fanout ";
-        return definition.refused(grant + "cannot tell which documents a change affects in " + details);
+        return definition.refusedSettings(grant + "cannot tell which documents a change affects in " + details);
     }
 
     private void planTable(Read read, List<Lookup> lookups, List<UnboundUse> unbound) throws SQLException {
         if (!read.kind().matches("[rp]")) {
             Remedies remedies = new Remedies(definition);
             remedies.unwatched.add(read.name());
-            throw definition.refused("the query reads the "
+            throw definition.refusedSettings("the query reads the "
                     + (read.kind().equals("m") ? "materialized view " : "foreign table ") + oneLine(read.name())
                     + ", whose changes no trigger can record; read a table instead, or name it in unwatched(..): "
                     + remedies);

@@ -4,6 +4,7 @@ package dev.fanout.documents.internal.definition;
 import dev.fanout.Event;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
+import dev.fanout.spi.internal.RefusalReason;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -140,15 +141,20 @@ public final class Definition {
 
     public void requireSource() {
         if (view == null && query == null) {
-            throw refused("there is nothing to load; call view(..), query(..) or loader(..)");
+            throw refusedSettings("there is nothing to load; call view(..), query(..) or loader(..)");
         }
     }
 
     public void requireComplete() {
         requireSource();
         if (!usesTriggers() && events.isEmpty()) {
-            throw refused("nothing notices changes; call table(..) or events(..)");
+            throw refusedSettings("nothing notices changes; call table(..) or events(..)");
         }
+    }
+
+    /** Returns a refusal whose remedy names methods of {@code Documents}. */
+    public StartRefusedException refusedSettings(String why) {
+        return RefusalReason.DOCUMENT_SETTINGS.mark(refused(why));
     }
 
     public StartRefusedException refused(String why) {

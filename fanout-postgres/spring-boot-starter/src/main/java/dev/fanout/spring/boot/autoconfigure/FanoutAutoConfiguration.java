@@ -10,6 +10,7 @@ import dev.fanout.FanoutListener;
 import dev.fanout.StartRefusedException;
 import dev.fanout.Upcaster;
 import dev.fanout.postgres.PostgresStore;
+import dev.fanout.spi.internal.RefusalReason;
 import dev.fanout.spring.boot.FanoutCustomizer;
 import dev.fanout.spring.boot.PostgresStoreCustomizer;
 import dev.fanout.spring.boot.internal.AmbiguousValues;
@@ -127,7 +128,7 @@ public final class FanoutAutoConfiguration {
 
     private static FanoutException explainFlyway(FanoutException failure, FanoutProperties properties) {
         return properties.migration() == FanoutProperties.Migration.FLYWAY
-                        && String.valueOf(failure.getMessage()).contains("fanout.migration=flyway")
+                        && RefusalReason.SCHEMA_NOT_PREPARED.matches(failure)
                 ? new StartRefusedException(
                         "fanout.migration is flyway, but Flyway has not prepared fanout's schema for this role: check that"
                                 + " Flyway is enabled (Spring Boot 4 needs spring-boot-starter-flyway) and connects to fanout's"
@@ -138,9 +139,7 @@ public final class FanoutAutoConfiguration {
 
     /** {@code AbstractRoutingDataSource} throws a plain {@code IllegalStateException}, often behind a proxy. */
     private static FanoutException explainRouting(FanoutException failure, DataSource dataSource) {
-        String message = String.valueOf(failure.getMessage());
-        if (failure instanceof StartRefusedException
-                && (message.contains("is a standby") || message.contains("read-only"))
+        if (RefusalReason.READ_ONLY.matches(failure)
                 && DataSourceTargets.of(dataSource).anyMatch(AbstractRoutingDataSource.class::isInstance)) {
             return new StartRefusedException(
                     "the routing DataSource gives fanout's own threads a standby or a read-only connection, and fanout"
