@@ -4,6 +4,7 @@ package dev.fanout.micrometer;
 import dev.fanout.ClosedException;
 import dev.fanout.Status;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.spi.internal.FanoutThread;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
@@ -31,7 +32,7 @@ final class StatusPoller {
     private final Duration interval;
     private final Semaphore refreshRequests = new Semaphore(0);
     private final CountDownLatch firstRead = new CountDownLatch(1);
-    private final Thread thread = new Thread(this::run, "fanout-metrics");
+    private final Thread thread = new FanoutThread(this::run, "fanout-metrics");
 
     private Consumer<Status> sink = status -> {};
     private boolean warned;

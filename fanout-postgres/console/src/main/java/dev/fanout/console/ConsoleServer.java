@@ -7,6 +7,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.fanout.console.Console.Request;
 import dev.fanout.console.Console.Response;
+import dev.fanout.spi.internal.FanoutThread;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -72,7 +73,7 @@ public final class ConsoleServer implements AutoCloseable {
         this.token = token;
         this.server = server;
         this.executor = Executors.newFixedThreadPool(THREADS, task -> {
-            Thread thread = new Thread(task, "fanout-console");
+            Thread thread = new FanoutThread(task, "fanout-console");
             thread.setDaemon(true);
             return thread;
         });

@@ -2,6 +2,7 @@
 package dev.fanout.console;
 
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.spi.internal.FanoutThread;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -22,7 +23,7 @@ final class Workers {
 
     private final ThreadPoolExecutor executor =
             new ThreadPoolExecutor(THREADS, THREADS, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-                Thread thread = new Thread(task, "fanout-console-query");
+                Thread thread = new FanoutThread(task, "fanout-console-query");
                 thread.setDaemon(true);
                 return thread;
             });

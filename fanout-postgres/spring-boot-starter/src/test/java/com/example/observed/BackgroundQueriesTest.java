@@ -4,8 +4,11 @@ package com.example.observed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.fanout.spi.internal.CallThread;
+import dev.fanout.spi.internal.FanoutThread;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
+import dev.fanout.spring.boot.internal.tracing.BackgroundQueries;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import io.micrometer.observation.Observation;
@@ -13,7 +16,9 @@ import io.micrometer.observation.ObservationHandler;
 import io.micrometer.observation.ObservationRegistry;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import net.ttddyy.dsproxy.support.ProxyDataSourceBuilder;
@@ -84,6 +89,22 @@ class BackgroundQueriesTest {
         void transactional(Placed order) {
             jdbc.execute("select 'transactional'");
         }
+    }
+
+    @Test
+    void the_name_of_a_thread_does_not_decide_whether_its_queries_are_observed() throws Exception {
+        assertThat(isObservedOn(task -> new Thread(task, "fanout-of-the-application").start()))
+                .isTrue();
+        assertThat(isObservedOn(task -> new FanoutThread(task, "renamed").start()))
+                .isFalse();
+        assertThat(isObservedOn(task -> new CallThread(task, "renamed").start()))
+                .isFalse();
+    }
+
+    private static boolean isObservedOn(Executor thread) throws Exception {
+        return CompletableFuture.supplyAsync(
+                        () -> new BackgroundQueries().test("jdbc.query", new Observation.Context()), thread)
+                .get();
     }
 
     @Test

@@ -2,6 +2,7 @@
 package dev.fanout.jdbc.internal;
 
 import dev.fanout.FanoutException;
+import dev.fanout.spi.internal.FanoutThread;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -53,7 +54,7 @@ public final class OutsideTransactionConnectionSource {
     /** Borrows a connection for the store's own statements. */
     public Connection borrow() throws SQLException {
         // The engine's threads start no transactions of their own, and should not pay for a new thread per statement.
-        return borrow(Thread.currentThread().getName().startsWith("fanout-"));
+        return borrow(FanoutThread.isCurrent());
     }
 
     /**
@@ -173,8 +174,7 @@ public final class OutsideTransactionConnectionSource {
     /** Waits as long as the data source does, like a direct call of {@code getConnection}. */
     private Connection borrowOnNewThread() throws SQLException {
         CompletableFuture<Connection> result = new CompletableFuture<>();
-        // Inherits no thread-local values: one of them may be the transaction.
-        Thread thread = new Thread(null, () -> fetch(result), "fanout-borrow", 0, false);
+        Thread thread = FanoutThread.withoutThreadLocals(() -> fetch(result), "fanout-borrow");
         thread.setDaemon(true);
         thread.start();
         try {

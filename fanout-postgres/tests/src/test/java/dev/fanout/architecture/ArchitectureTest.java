@@ -30,6 +30,7 @@ import dev.fanout.postgres.Doctor;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.spi.internal.CallThread;
 import dev.fanout.spi.internal.DocumentOperations;
+import dev.fanout.spi.internal.FanoutThread;
 import java.time.Clock;
 import java.util.Arrays;
 import java.util.Calendar;
@@ -116,7 +117,7 @@ class ArchitectureTest {
     static final ArchRule core_starts_no_thread_and_makes_nobody_wait = noClasses()
             .that()
             .resideInAnyPackage(CORE)
-            .and(not(belongToAnyOf(CallThread.class)))
+            .and(not(belongToAnyOf(CallThread.class, FanoutThread.class)))
             .should()
             .dependOnClassesThat(
                     belongToAnyOf(Executors.class, ForkJoinPool.class, LockSupport.class, java.util.Timer.class)
@@ -124,7 +125,11 @@ class ArchitectureTest {
             .orShould()
             .callConstructorWhere(callTo(
                     "a new thread",
-                    (owner, method) -> owner.equals("java.lang.Thread") || owner.equals(CallThread.class.getName())))
+                    (owner, method) -> owner.equals("java.lang.Thread")
+                            || owner.equals(CallThread.class.getName())
+                            || owner.equals(FanoutThread.class.getName())))
+            .orShould()
+            .callMethod(FanoutThread.class, "withoutThreadLocals", Runnable.class, String.class)
             .orShould()
             .callMethodWhere(callTo(
                     "a thread of its own",

@@ -2,6 +2,7 @@
 package dev.fanout.kafka;
 
 import dev.fanout.FanoutException;
+import dev.fanout.spi.internal.FanoutThread;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -60,7 +61,7 @@ final class BrokerMonitor {
         this.group = group;
         this.topics = topics.stream().distinct().toList();
         this.timeout = timeout;
-        thread = new Thread(this::run, "fanout-kafka-" + group + "-monitor");
+        thread = new FanoutThread(this::run, "fanout-kafka-" + group + "-monitor");
         thread.setDaemon(true);
     }
 

@@ -4,6 +4,7 @@ package dev.fanout.kafka;
 import dev.fanout.EntityRef;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
+import dev.fanout.spi.internal.FanoutThread;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
@@ -151,7 +152,7 @@ final class CompactionMonitor {
 
     private synchronized void wake() {
         if (thread == null && !closed) {
-            thread = new Thread(this::run, "fanout-kafka-compaction-monitor");
+            thread = new FanoutThread(this::run, "fanout-kafka-compaction-monitor");
             thread.setDaemon(true);
             thread.start();
         }

@@ -2,6 +2,7 @@
 package dev.fanout.kafka;
 
 import dev.fanout.FanoutException;
+import dev.fanout.spi.internal.FanoutThread;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -99,7 +100,7 @@ final class PollLoop implements ConsumerRebalanceListener {
         this.monitor = monitor;
         this.context = context;
         consumer = consumers.get();
-        thread = new Thread(this::run, "fanout-kafka-" + context.group());
+        thread = new FanoutThread(this::run, "fanout-kafka-" + context.group());
         thread.setDaemon(false); // A process that only consumes has no other thread to keep it alive.
     }
 

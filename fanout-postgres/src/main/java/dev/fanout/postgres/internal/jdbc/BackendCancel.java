@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.jdbc;
 
+import dev.fanout.spi.internal.FanoutThread;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +60,7 @@ public final class BackendCancel {
         QueryExecutor target = executor;
         if (target != null && target.isClosed()) {
             // If the network is down, the request blocks for the driver's cancelSignalTimeout.
-            Thread sender = new Thread(() -> send(target), "fanout-cancel");
+            Thread sender = new FanoutThread(() -> send(target), "fanout-cancel");
             sender.setDaemon(true);
             sender.start();
         }

@@ -3,6 +3,7 @@ package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.AppendRefusedException;
 import dev.fanout.StartRefusedException;
+import dev.fanout.spi.internal.FanoutThread;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -115,7 +116,7 @@ public final class DatabaseGuard {
     private Served recheck(Served known) {
         FutureTask<Void> task = new FutureTask<>(this::identifyServed, null);
         // Inherits no thread-local values, because a routing data source chooses the database by them.
-        Thread thread = new Thread(null, task, "fanout-identify", 0, false);
+        Thread thread = FanoutThread.withoutThreadLocals(task, "fanout-identify");
         thread.setDaemon(true);
         thread.start();
         try {

@@ -2,6 +2,7 @@
 package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.FanoutException;
+import dev.fanout.spi.internal.FanoutThread;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -84,7 +85,7 @@ public final class RequiredVersion {
         if (last == null || (!last.isAlive() && now - timerCheckStartedAt > TIMER_CHECK_INTERVAL.toNanos())) {
             // Inherits no thread-local values, because a routing data source chooses the database by them.
             Thread thread =
-                    new Thread(null, () -> raiseUnlessShared(tx, physical), "fanout-required-version", 0, false);
+                    FanoutThread.withoutThreadLocals(() -> raiseUnlessShared(tx, physical), "fanout-required-version");
             thread.setDaemon(true);
             timerCheck = thread;
             timerCheckStartedAt = now;

@@ -4,6 +4,7 @@ package dev.fanout.postgres.internal.jdbc;
 import dev.fanout.AppendRefusedException;
 import dev.fanout.EntityRef;
 import dev.fanout.jdbc.internal.ThreadTransaction;
+import dev.fanout.spi.internal.FanoutThread;
 import java.lang.ref.WeakReference;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -124,7 +125,7 @@ public final class SelfDeadlockGuard implements ThreadTransaction.LockCheck {
         CountDownLatch ended = new CountDownLatch(1);
         String caller = Thread.currentThread().getName();
         Thread watch =
-                new Thread(null, () -> warnUnless(ended, suspects.get(0), caller), "fanout-lock-watch", 0, false);
+                FanoutThread.withoutThreadLocals(() -> warnUnless(ended, suspects.get(0), caller), "fanout-lock-watch");
         watch.setDaemon(true);
         watch.start();
         return ended::countDown;

@@ -2,6 +2,7 @@
 package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.jdbc.internal.JtaSuspension;
+import dev.fanout.spi.internal.FanoutThread;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
@@ -53,7 +54,7 @@ public final class TimeLimitedConnector {
 
         Attempt(Source source, String purpose) {
             this.source = source;
-            this.thread = new Thread(this, "fanout-connect-" + purpose);
+            this.thread = new FanoutThread(this, "fanout-connect-" + purpose);
             thread.setDaemon(true);
         }
 

@@ -10,6 +10,7 @@ import dev.fanout.postgres.internal.notify.ListenerSession.Holder;
 import dev.fanout.postgres.internal.notify.ListenerSession.Notice;
 import dev.fanout.spi.Limits;
 import dev.fanout.spi.Wakes.Hearer;
+import dev.fanout.spi.internal.FanoutThread;
 import dev.fanout.spi.internal.PendingChanges;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -89,7 +90,7 @@ final class NotificationListener implements Runnable {
     private final Hearer receiver;
     private final Map<String, Consumer<String>> channels = new HashMap<>();
     private final Map<Integer, LockRetry> lockRetries = new HashMap<>();
-    private final Thread thread = new Thread(this, "fanout-listener");
+    private final Thread thread = new FanoutThread(this, "fanout-listener");
     private final CountDownLatch stopRequested = new CountDownLatch(1);
     private volatile boolean stopping;
     private volatile @Nullable ListenerSession session;

@@ -5,6 +5,7 @@ import dev.fanout.Fanout;
 import dev.fanout.FanoutException;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
+import dev.fanout.spi.internal.FanoutThread;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
@@ -31,7 +32,7 @@ public final class StatusWarnings implements DisposableBean {
     private final Set<Problem> problems = new HashSet<>();
     private final CompletableFuture<Fanout<?>> engine = new CompletableFuture<>();
     private final ScheduledExecutorService reporter = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread thread = new Thread(task, "fanout-status-warnings");
+        Thread thread = new FanoutThread(task, "fanout-status-warnings");
         thread.setDaemon(true);
         return thread;
     });

@@ -10,6 +10,7 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.Queue;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.UnknownChildException;
+import dev.fanout.spi.internal.FanoutThread;
 import dev.fanout.spring.boot.internal.FanoutLifecycle;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import java.time.Duration;
@@ -24,7 +25,6 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.context.SmartLifecycle;
-import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 
 /** Registers the instances of the annotated queue consumers, and runs the consumers while the application context is running. */
 public final class QueueConsumers implements SmartInitializingSingleton, SmartLifecycle, DisposableBean {
@@ -66,9 +66,11 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
         this.handlers = properties.appendOnly() ? List.of() : registry.handlers();
         this.ignoredTenants = registry.ignoredTenants();
         this.shutdown = shutdown;
-        CustomizableThreadFactory threads = new CustomizableThreadFactory("fanout-instance-registration-");
-        threads.setDaemon(true);
-        this.retries = Executors.newSingleThreadScheduledExecutor(threads);
+        this.retries = Executors.newSingleThreadScheduledExecutor(task -> {
+            Thread thread = new FanoutThread(task, "fanout-instance-registration");
+            thread.setDaemon(true);
+            return thread;
+        });
     }
 
     /** Registers before the relay starts: an instance misses what is published before its first registration. */

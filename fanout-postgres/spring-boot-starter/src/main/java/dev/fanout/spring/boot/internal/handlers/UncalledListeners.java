@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.handlers;
 
+import dev.fanout.spi.internal.FanoutThread;
 import java.lang.reflect.Method;
 import java.util.Objects;
 import java.util.Set;
@@ -47,8 +48,7 @@ public final class UncalledListeners implements ApplicationListener<ApplicationE
 
     @Override
     public void onApplicationEvent(ApplicationEvent event) {
-        if (!Thread.currentThread().getName().startsWith("fanout-")
-                || TransactionSynchronizationManager.isActualTransactionActive()) {
+        if (!FanoutThread.isCurrent() || TransactionSynchronizationManager.isActualTransactionActive()) {
             return;
         }
         ResolvableType type = ResolvableType.forInstance(event);

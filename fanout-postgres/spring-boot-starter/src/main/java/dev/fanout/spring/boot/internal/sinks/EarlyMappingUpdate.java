@@ -2,6 +2,7 @@
 package dev.fanout.spring.boot.internal.sinks;
 
 import dev.fanout.FanoutException;
+import dev.fanout.spi.internal.FanoutThread;
 import dev.fanout.spi.internal.engine.ManagedStore;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import java.util.ArrayList;
@@ -91,7 +92,7 @@ public final class EarlyMappingUpdate implements InstantiationAwareBeanPostProce
             ManagedStore store = ManagedStore.of(sink.get()).orElse(null);
             if (store != null && updated.add(store)) {
                 running.add(CompletableFuture.runAsync(
-                        () -> addFields(store), task -> new Thread(task, "fanout-mapping").start()));
+                        () -> addFields(store), task -> new FanoutThread(task, "fanout-mapping").start()));
             }
         } catch (BeansException | FanoutException notYet) {
             // The sink needs the database, or has a fault that its ordinary creation reports.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.tracing;
 
+import dev.fanout.spi.internal.FanoutThread;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationPredicate;
 import io.micrometer.observation.ObservationRegistry;
@@ -21,9 +22,7 @@ public final class BackgroundQueries implements ObservationPredicate {
 
     @Override
     public boolean test(@Nullable String name, Observation.Context context) {
-        if (name == null
-                || !name.startsWith("jdbc.")
-                || !Thread.currentThread().getName().startsWith("fanout-")) {
+        if (name == null || !name.startsWith("jdbc.") || !FanoutThread.isCurrent()) {
             return true;
         }
         if (isEnabled(context.getParentObservation())) {
