@@ -132,6 +132,10 @@ public final class Engine<T> {
     private void open() {
         Layout layout;
         try {
+            if (engineConfig.handlers().guessed()) {
+                throw new StoreUnavailableException(
+                        "this training run began without a database, and stores no declarations", null);
+            }
             layout = store.open(services.declaration());
         } catch (RuntimeException e) {
             openFailure = e;

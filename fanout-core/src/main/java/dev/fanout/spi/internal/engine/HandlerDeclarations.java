@@ -13,17 +13,19 @@ import java.util.function.BiFunction;
  * @param followedTypes the entity types whose routes follow the stored layout
  * @param routes returns the stored streams that such a type is appended to, besides the declared ones
  * @param addsRoute whether a handler needs a route that running processes have yet to read
+ * @param guessed whether the streams were selected without the stored layout; the engine then never opens the store
  */
 public record HandlerDeclarations(
         String application,
         List<Handler> handlers,
         Set<String> followedTypes,
         BiFunction<String, Layout, List<Layout.Stream>> routes,
-        boolean addsRoute) {
+        boolean addsRoute,
+        boolean guessed) {
 
     /** The value for an application that declares all its streams and children itself. */
     public static final HandlerDeclarations NONE =
-            new HandlerDeclarations("", List.of(), Set.of(), (type, layout) -> List.of(), false);
+            new HandlerDeclarations("", List.of(), Set.of(), (type, layout) -> List.of(), false, false);
 
     /**
      * A child that was declared as a handler.

@@ -18,6 +18,8 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.context.support.DefaultLifecycleProcessor;
+import org.springframework.core.SpringProperties;
 
 /**
  * Selects the stream of each {@code @FanoutHandler}, and declares streams for the entity types that the application declares none
@@ -33,6 +35,7 @@ final class DefaultStreams {
     private final @Nullable FanoutException unreadable;
     private final Set<String> followed = new HashSet<>();
     private boolean addsRoute;
+    private boolean guessed;
 
     /**
      * Reads the stored layout.
@@ -93,7 +96,7 @@ final class DefaultStreams {
 
     /** Returns the declarations for the engine, after all handlers and entity types have their streams. */
     HandlerDeclarations declarations(String application, List<HandlerDeclarations.Handler> handlers) {
-        return new HandlerDeclarations(application, handlers, Set.copyOf(followed), this::routes, addsRoute);
+        return new HandlerDeclarations(application, handlers, Set.copyOf(followed), this::routes, addsRoute, guessed);
     }
 
     /** Returns the undeclared streams that get a type's events. Handlers stay on a default stream when the application declares another. */
@@ -169,7 +172,8 @@ final class DefaultStreams {
 
     /** Adds to a declaration without entity types, or repeats the stored values. Only a new stream gets the default history. */
     private void declare(String name, Set<String> entities) {
-        if (unreadable != null) {
+        guessed = unreadable != null;
+        if (unreadable != null && !isTrainingRun()) {
             throw new StartRefusedException(
                     "fanout cannot read which stream carries " + entities + ": " + unreadable.getMessage()
                             + ". Start again when the database is available, or declare fanout.streams." + name
@@ -186,6 +190,12 @@ final class DefaultStreams {
             stream = stream.history(HISTORY);
         }
         streams.put(name, stream.entities(entities.toArray(String[]::new)));
+    }
+
+    /** Returns whether Spring halts the JVM before it starts the engine, as in a training run for class-data sharing. */
+    private static boolean isTrainingRun() {
+        return DefaultLifecycleProcessor.ON_REFRESH_VALUE.equalsIgnoreCase(
+                SpringProperties.getProperty(DefaultLifecycleProcessor.EXIT_PROPERTY_NAME));
     }
 
     private boolean isDeclared(String name) {
