@@ -13,6 +13,7 @@ import dev.fanout.spring.boot.internal.handlers.HandlerShutdown;
 import dev.fanout.spring.boot.internal.handlers.QueueConsumers;
 import dev.fanout.spring.boot.internal.handlers.SubscriberBeans;
 import dev.fanout.spring.boot.internal.handlers.UncalledListeners;
+import dev.fanout.spring.boot.internal.handlers.UndeclaredHandlers;
 import dev.fanout.spring.boot.internal.sinks.ConfiguredSink;
 import dev.fanout.spring.boot.internal.sinks.EarlyMappingUpdate;
 import org.springframework.beans.factory.ObjectProvider;
@@ -67,6 +68,11 @@ public final class FanoutHandlersAutoConfiguration {
     @Bean
     static UncalledListeners fanoutUncalledListeners(ConfigurableListableBeanFactory factory, Environment environment) {
         return new UncalledListeners(factory, environment);
+    }
+
+    @Bean
+    static UndeclaredHandlers fanoutUndeclaredHandlers() {
+        return new UndeclaredHandlers();
     }
 
     @Bean

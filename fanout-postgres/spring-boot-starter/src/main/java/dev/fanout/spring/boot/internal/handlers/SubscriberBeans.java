@@ -55,6 +55,10 @@ public final class SubscriberBeans implements SmartInitializingSingleton, SmartL
         }
     }
 
+    synchronized List<DeclaredBean> beans() {
+        return methods.stream().map(SubscriberMethod::bean).toList();
+    }
+
     @Override
     public synchronized void start() {
         running = true;

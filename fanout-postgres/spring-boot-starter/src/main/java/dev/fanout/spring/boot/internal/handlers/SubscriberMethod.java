@@ -80,6 +80,10 @@ final class SubscriberMethod implements Subscriber {
         UnreachableHandlers.check(bean, handler, filter::passesType, "", stream);
     }
 
+    DeclaredBean bean() {
+        return bean;
+    }
+
     static FanoutSubscriber annotationOf(Method method) {
         return Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(method, FanoutSubscriber.class));
     }

@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.Fanout;
+import dev.fanout.spring.boot.FanoutConsumer;
+import dev.fanout.spring.boot.FanoutEvent;
+import dev.fanout.spring.boot.FanoutHandler;
+import dev.fanout.spring.boot.FanoutProjection;
+import dev.fanout.spring.boot.FanoutSubscriber;
+import dev.fanout.spring.boot.OnEvent;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Scope;
+
+@FanoutTest
+@Tag("long")
+@ExtendWith(OutputCaptureExtension.class)
+class UndeclaredHandlersTest {
+
+    @FanoutEvent(type = "order.placed", entity = "order", id = "id")
+    record Placed(String id) {}
+
+    interface Service {}
+
+    static class Mailer implements Service {
+        final List<String> sent = new CopyOnWriteArrayList<>();
+
+        @FanoutHandler("mail")
+        void on(Placed order) {
+            sent.add(order.id());
+        }
+    }
+
+    @FanoutProjection(name = "view", stream = "orders")
+    static class View implements Service {
+        @OnEvent
+        void on(Placed order) {}
+    }
+
+    @FanoutConsumer(queue = "work", stream = "orders")
+    static class Worker implements Service {
+        @OnEvent
+        void on(Placed order) {}
+    }
+
+    static class Cache implements Service {
+        @FanoutSubscriber(stream = "orders", onGap = "clear")
+        void on(Placed order) {}
+
+        void clear() {}
+    }
+
+    static class Hidden {
+        @Bean
+        Service mailer() {
+            return new Mailer();
+        }
+
+        @Bean
+        Service proxied() {
+            return (Service) new ProxyFactory(new Mailer()).getProxy();
+        }
+
+        @Bean
+        @Scope("prototype")
+        Service prototype() {
+            return new Mailer();
+        }
+
+        @Bean
+        Service view() {
+            return new View();
+        }
+
+        @Bean
+        Service worker() {
+            return new Worker();
+        }
+
+        @Bean
+        Service cache() {
+            return new Cache();
+        }
+    }
+
+    static class CreatedAfterTheEngine {
+        @Bean
+        Service view(Fanout<?> builtFirst) {
+            return new View();
+        }
+    }
+
+    static class Visible {
+        @Bean
+        Mailer mailer() {
+            return new Mailer();
+        }
+
+        @Bean
+        Service secondName(Mailer mailer) {
+            return mailer;
+        }
+    }
+
+    private final TestDatabase database;
+
+    UndeclaredHandlersTest(TestDatabase database) {
+        this.database = database;
+    }
+
+    @BeforeEach
+    void emptyDatabase() {
+        database.reset();
+    }
+
+    @Test
+    void aLazyBeanBehindAnInterfaceIsReportedOnceWhenItIsCreated(CapturedOutput log) {
+        lazy(Hidden.class).run(context -> {
+            assertThat(log.getAll()).doesNotContain("never calls it");
+            Map.of(
+                            "mailer",
+                            "Handler",
+                            "proxied",
+                            "Handler",
+                            "prototype",
+                            "Handler",
+                            "view",
+                            "Projection",
+                            "worker",
+                            "Consumer",
+                            "cache",
+                            "Subscriber")
+                    .forEach((name, kind) -> {
+                        context.getBean(name);
+                        context.getBean(name);
+                        assertThat(log.getAll().lines().filter(line -> line.contains("bean '" + name + "' (")))
+                                .singleElement()
+                                .asString()
+                                .contains(
+                                        "WARN", "@Fanout" + kind, "never calls it", "return type of the @Bean method");
+                    });
+        });
+    }
+
+    @Test
+    void anEagerProjectionBehindAnInterfaceIsReportedAtTheStart(CapturedOutput log) {
+        Applications.runner(database.dataSource(), CreatedAfterTheEngine.class)
+                .run(context -> assertThat(log.getAll()).containsOnlyOnce("$View) has @FanoutProjection"));
+    }
+
+    @Test
+    void aLazyBeanThatDeclaresItsClassIsCalledWithoutAWarning(CapturedOutput log) {
+        lazy(Visible.class, View.class, Worker.class, Cache.class).run(context -> {
+            Applications.deliver(context, "order.placed", new Placed("1"));
+
+            assertThat(context.getBean("secondName", Mailer.class).sent).containsExactly("1");
+            assertThat(log.getAll()).doesNotContain("never calls it");
+        });
+    }
+
+    private ApplicationContextRunner lazy(Class<?>... beans) {
+        return Applications.runner(database.dataSource(), beans)
+                .withInitializer(context ->
+                        context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()));
+    }
+}
