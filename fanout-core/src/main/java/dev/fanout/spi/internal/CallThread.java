@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spi.internal;
 
-import java.lang.StackWalker.StackFrame;
-import java.util.List;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A thread that knows whether application code has noticed fanout's interrupt. Such code may return normally with half of
@@ -68,29 +68,26 @@ public final class CallThread extends Thread {
 
     private void send() {
         // A second interrupt would hide that the flag was cleared.
-        interrupt = interrupt == Interrupt.NONE && !isIn(DROPS_WORK, List.of(getStackTrace()))
-                ? Interrupt.SENT
-                : Interrupt.NOTICED;
+        boolean isHarmless = interrupt == Interrupt.NONE && !isIn(DROPS_WORK, Stream.of(getStackTrace()));
+        interrupt = isHarmless ? Interrupt.SENT : Interrupt.NOTICED;
         super.interrupt();
     }
 
     /** Returns whether the caller only puts the flag aside. The JDK does so in many places, which differ between versions. */
     private static boolean callerContinues() {
-        List<StackTraceElement> stack = StackWalker.getInstance(StackWalker.Option.SHOW_HIDDEN_FRAMES)
+        var stack = StackWalker.getInstance(StackWalker.Option.SHOW_HIDDEN_FRAMES)
                 .walk(frames -> frames.skip(2)
-                        .map(StackFrame::toStackTraceElement)
+                        .map(StackWalker.StackFrame::toStackTraceElement)
                         .dropWhile(frame -> frame.getClassName().matches("(java|jdk)\\.\\w+\\.(invoke|reflect)\\..*"))
                         .toList());
-        List<StackTraceElement> jdk = stack.stream()
-                .takeWhile(frame -> "java.base".equals(frame.getModuleName()))
-                .toList();
-        return isIn(UNINTERRUPTIBLE, stack) || (!jdk.isEmpty() && !isIn(DROPS_WORK, jdk));
+        Predicate<StackTraceElement> isJdk = frame -> "java.base".equals(frame.getModuleName());
+        return isIn(UNINTERRUPTIBLE, stack.stream())
+                || (isJdk.test(stack.get(0)) && !isIn(DROPS_WORK, stack.stream().takeWhile(isJdk)));
     }
 
-    private static boolean isIn(Pattern code, List<StackTraceElement> frames) {
-        return frames.stream()
-                .anyMatch(frame -> code.matcher(frame.getClassName() + "#" + frame.getMethodName())
-                        .lookingAt());
+    private static boolean isIn(Pattern code, Stream<StackTraceElement> frames) {
+        return frames.anyMatch(frame ->
+                code.matcher(frame.getClassName() + "#" + frame.getMethodName()).lookingAt());
     }
 
     private boolean noticed() {
