@@ -74,6 +74,7 @@ import dev.fanout.spi.internal.ErasureEvidence;
 import dev.fanout.spi.internal.EventDiscards;
 import dev.fanout.spi.internal.Extensions;
 import dev.fanout.spi.internal.FailureFacts;
+import dev.fanout.spi.internal.FanoutThread;
 import dev.fanout.spi.internal.FilterHistories;
 import dev.fanout.spi.internal.GateCommits;
 import dev.fanout.spi.internal.HistoryPolicies;
@@ -463,7 +464,7 @@ public final class PostgresStore implements Store<Connection> {
 
     /** Runs an action on a daemon thread and waits at most {@link #STOP_TIMEOUT}, in case the database is unresponsive. */
     private static void runWithStopTimeout(Runnable action, String name) {
-        Thread closer = new Thread(action, name);
+        Thread closer = new FanoutThread(action, name);
         closer.setDaemon(true);
         closer.start();
         try {
