@@ -334,7 +334,6 @@
                 <include>**/*Shutdown*Test.java</include>
                 <include>**/FanoutLifecycleTest.java</include>
                 <include>**/HandlerAttributesTest.java</include>
-                <include>**/ProjectionAttributesTest.java</include>
                 <include>**/RollingRestartTest.java</include>
                 <!-- fanout reads non-public fields of Hibernate and HikariCP, whose major versions differ on Boot 4. -->
                 <include>**/*Flush*Test.java</include>
