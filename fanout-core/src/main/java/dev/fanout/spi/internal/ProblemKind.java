@@ -34,7 +34,7 @@ public enum ProblemKind {
     RELAY_LATE(Rule.RUNTIME_WARNING, """
             Events wait in the outbox, but the relay is catching up, as after an import.
             Remedy: If it lasts, run `fanout doctor`, or [add
-            lanes](../maintainers/scaling.md#add-partitions-lanes-and-nodes)."""),
+            lanes](scaling.md#add-partitions-lanes-and-nodes)."""),
     LISTEN_DOWN(Rule.RUNTIME_WARNING, """
             Events arrive up to a second late, because this process has had no LISTEN connection for 30 s and polls
             instead (`Status.deaf()`). The database answers.
