@@ -25,9 +25,10 @@ public final class CallThread extends Thread {
     private static final Pattern UNINTERRUPTIBLE =
             Pattern.compile("java\\.lang\\.ClassLoader#|ch\\.qos\\.logback\\.|org\\.apache\\.logging\\.");
 
-    /** Where {@code java.base} drops work and leaves the flag set: it closes a channel, or cancels a closing executor's tasks. */
-    private static final Pattern DROPS_WORK = Pattern.compile(
-            "java\\.nio\\.channels\\.spi\\.|sun\\.nio\\.ch\\.\\w+ChannelImpl#|java\\.util\\.concurrent\\.\\w+#close");
+    /** Where {@code java.base} drops work and leaves the flag set: in a channel, a closing executor or a timed offer. */
+    private static final Pattern DROPS_WORK =
+            Pattern.compile("java\\.nio\\.channels\\.spi\\.|sun\\.nio\\.ch\\.\\w+ChannelImpl#"
+                    + "|java\\.util\\.concurrent\\.(\\w+#close|SubmissionPublisher#offer)");
 
     private volatile Interrupt interrupt = Interrupt.NONE;
 

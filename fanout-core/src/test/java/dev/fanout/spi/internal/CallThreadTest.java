@@ -20,6 +20,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.Phaser;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.SubmissionPublisher;
 import java.util.concurrent.SynchronousQueue;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Named;
@@ -86,6 +87,13 @@ class CallThreadTest {
                         "reads the flag through a method reference",
                         () -> assertThat(Stream.of(Thread.currentThread()).anyMatch(Thread::isInterrupted))
                                 .isTrue()),
+                named("drops an offered item", () -> {
+                    try (var publisher = new SubmissionPublisher<Integer>(neverRun -> {}, 1)) {
+                        assertThat(publisher.consume(item -> {})).isNotDone();
+                        publisher.submit(1);
+                        assertThat(publisher.offer(2, 30, SECONDS, null)).isNegative();
+                    }
+                }),
                 named("loses its channel", () -> {
                     Pipe pipe = Pipe.open();
                     try (Pipe.SourceChannel source = pipe.source()) {
