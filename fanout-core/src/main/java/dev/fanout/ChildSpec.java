@@ -48,6 +48,7 @@ public final class ChildSpec<T> {
     private int concurrency = 1;
     private boolean latestOnly;
     private boolean transactionPerEvent;
+    private boolean strictOrder;
     private List<Duration> retrySchedule = List.of();
     private boolean inheritsRetrySchedule = true;
     private boolean retriesTransientFailures = true;
@@ -77,6 +78,7 @@ public final class ChildSpec<T> {
         this.concurrency = other.concurrency;
         this.latestOnly = other.latestOnly;
         this.transactionPerEvent = other.transactionPerEvent;
+        this.strictOrder = other.strictOrder;
         this.retrySchedule = other.retrySchedule;
         this.retriesTransientFailures = other.retriesTransientFailures;
         this.inheritsRetrySchedule = other.inheritsRetrySchedule;
@@ -302,6 +304,35 @@ public final class ChildSpec<T> {
      */
     public boolean isTransactionPerEvent() {
         return transactionPerEvent;
+    }
+
+    /**
+     * Makes a failing event hold its partition until it succeeds, or an operator gives it up with {@link
+     * Children#discardEvent}. By default other entities pass it. Use this for a read model that joins entities.
+     *
+     * <p>Every failure is retried with {@link Settings#retryBackoff()}, and parks nothing. That includes {@link Outcome#park}
+     * and {@link #noRetryOn}. A projection that is not transactional gets one event per call, because it could apply the rest
+     * of a batch after a failure.
+     *
+     * <p>The start is refused for a queue, with {@link #concurrency} above 1 or {@link #latestOnly}, and if the events pass
+     * through a stream with several partitions by entity.
+     *
+     * @return the declaration
+     * @since 0.9.0
+     */
+    public ChildSpec<T> strictOrder() {
+        ChildSpec<T> copy = new ChildSpec<>(this);
+        copy.strictOrder = true;
+        return copy;
+    }
+
+    /**
+     * {@return whether {@link #strictOrder()} is declared}
+     *
+     * @since 0.9.0
+     */
+    public boolean isStrictOrder() {
+        return strictOrder;
     }
 
     /**

@@ -7,6 +7,7 @@ import dev.fanout.internal.dispatch.Call;
 import dev.fanout.internal.dispatch.Dispatcher;
 import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.internal.dispatch.Window;
+import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.spi.LogRecord;
 import java.util.OptionalInt;
@@ -43,6 +44,8 @@ record CursorFailures(
             LogRecord record = culprit == null ? null : culprit.record();
             if (record != null && outcome instanceof Outcome.Unknown && tombstones.decline(record)) {
                 reporter.declined(record);
+            } else if (record != null && dispatcher.heldAttempts(record.event()) > 0) {
+                retries.hold(outcome, record, dispatcher.heldAttempts(record.event()));
             } else {
                 retries.pauseAfterCall(outcome, record);
             }
@@ -50,7 +53,9 @@ record CursorFailures(
             // Smaller calls repeat the events. A concurrent call has one entity, which may have been erased meanwhile.
             long entity = failed.call().slots().get(0).record().entityNo();
             dispatcher.release(failed, dispatcher.target().isConcurrent() ? () -> reader.evict(entity) : () -> {});
-            retries.report(outcome, null);
+            if (!FailurePolicy.pausesPartition(outcome)) {
+                retries.report(outcome, null);
+            }
         } else if (culprit.isRedelivery()) {
             parking.park(
                     failed,

@@ -72,6 +72,10 @@ public record PartitionDelivery<T>(
         var crashGuard = new CrashGuard(partition, mode, window, timeout, node.runningSuspect());
         boolean startsSlowly = mode.callsProjection() && !child.periodicWork().limitsItsCalls();
         var sizes = new CallSizePolicy(node.memoryBudget(), startsSlowly, partition.now());
+        if (spec.isStrictOrder() && spec.projection() != null) {
+            // A sink sends the events of a batch together, so the later ones would pass an event that fails.
+            sizes.disableBatches();
+        }
         var budget = new CallBudget(mode.target().threads(), settings, partition.now());
         var dispatcher =
                 new Dispatcher(window, mode.target(), sizes, budget, tracker, node.platform(), crashGuard::isIsolated);

@@ -77,6 +77,12 @@ final class PendingRetries {
         return NextStep.after(length);
     }
 
+    /** Pauses a partition with a strict order. Records that the filter settles meanwhile do not reset the backoff. */
+    void hold(Outcome failure, LogRecord record, int attempts) {
+        pauses = attempts - 1;
+        pause(failure, record);
+    }
+
     /** Calls that overlap count as one attempt, and the pause that ends last applies. */
     void pauseAfterCall(Outcome failure, @Nullable LogRecord record) {
         if (remainingPause().isZero()) {

@@ -136,7 +136,10 @@ final class WindowReader {
 
     /** Returns whether tenants share a slow handler, and must take turns. */
     boolean isShared() {
-        return hasTenants && dispatcher.isSlow() && !log.source().needsVerification();
+        return hasTenants
+                && !retryTracker.policy().strictOrder()
+                && dispatcher.isSlow()
+                && !log.source().needsVerification();
     }
 
     /** Returns whether records are left, and the window has room or too few entities. Any thread may call this. */

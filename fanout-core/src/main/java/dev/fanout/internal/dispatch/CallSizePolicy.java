@@ -32,6 +32,7 @@ public final class CallSizePolicy {
     private final TenantTurnSize shared = new TenantTurnSize();
     private int afterFailure = Integer.MAX_VALUE;
     private long singlyUntil;
+    private int maxBatch = Integer.MAX_VALUE;
     private volatile long nanosPerEvent;
 
     /** Creates a sizer. Application code of unknown speed {@code startsSlowly}. */
@@ -47,8 +48,14 @@ public final class CallSizePolicy {
     }
 
     int events(boolean perEvent, boolean isShared) {
-        int events = Math.min(afterFailure, perEvent ? memoryBudget.maxBatchRecords() : batches.records());
+        int events = Math.min(
+                afterFailure, perEvent ? memoryBudget.maxBatchRecords() : Math.min(maxBatch, batches.records()));
         return isShared ? Math.min(events, shared.size()) : events;
+    }
+
+    /** Gives a handler of batches one event per call from now on. */
+    public void disableBatches() {
+        maxBatch = 1;
     }
 
     int bytes() {

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Queue;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -85,6 +86,11 @@ public final class Dispatcher {
     /** The tenant that was left out of the last call, and gets the next. */
     private @Nullable String trailingTenant;
 
+    /** The event that has last held a partition with a strict order. */
+    private @Nullable UUID heldEvent;
+
+    private int heldAttempts;
+
     /** Creates a dispatcher, which hands out one event at a time while the partition is {@code isolated}. */
     public Dispatcher(
             Window window,
@@ -127,6 +133,8 @@ public final class Dispatcher {
             int limit = single ? 1 : Math.min(permits, sizer.events(perEvent, isShared));
             if (turn == Turn.RETRY) {
                 takeRetries(call, limit, perEvent || target.isConcurrent() ? 1 : budget.retriesPerCall());
+            } else if (retryTracker.policy().strictOrder()) {
+                takeInLogOrder(call, limit);
             } else {
                 takeFirstAttempts(call, limit);
             }
@@ -203,6 +211,17 @@ public final class Dispatcher {
         }
     }
 
+    /** With a strict order tenants take no turns, so that every attempt stops at the same event. */
+    private void takeInLogOrder(Call call, int limit) {
+        EntityQueue entity = window.ready.oldest();
+        String tenant = entity != null && target.oneTenant() ? entity.tenant : null;
+        while (entity != null && (tenant == null || tenant.equals(entity.tenant)) && takeNext(call, entity, limit)) {
+            window.unqueue(entity);
+            window.queue(entity);
+            entity = window.ready.oldest();
+        }
+    }
+
     /** Adds as many of an entity's events as fit, and returns whether any did. */
     private boolean takeRun(Call call, EntityQueue entity, int limit) {
         int before = call.slots.size();
@@ -237,7 +256,7 @@ public final class Dispatcher {
                 return slot.failedAttempts + retryTracker.attempts(slot.record.entityNo()) + 1;
             }
         }
-        return 1;
+        return heldAttempts(event) + 1;
     }
 
     /** Records that the events of a call could not share a transaction. */
@@ -258,7 +277,11 @@ public final class Dispatcher {
         Outcome failure = result.failure();
         // Classifying runs the application's getCause() and getMessage(), so it stays outside the lock.
         boolean pauses = FailurePolicy.pausesPartition(failure);
-        Evidence evidence = failure == null || pauses ? Evidence.NONE : evidenceOf(first, failure);
+        // An entity that was parked before the order became strict stays parked.
+        boolean holds = failure != null
+                && retryTracker.policy().strictOrder()
+                && !call.slots.get(result.acknowledged()).isRedelivery();
+        Evidence evidence = failure == null || pauses || holds ? Evidence.NONE : evidenceOf(first, failure);
         synchronized (window) {
             long now = platform.nanoTime();
             if (failure == null || !target.rollsBack()) {
@@ -280,6 +303,8 @@ public final class Dispatcher {
             if (failure == null) {
                 window.release(call);
                 running--;
+            } else if (holds) {
+                failed.add(hold(call, result, failure, pauses));
             } else {
                 pausing += pauses ? 1 : 0;
                 failed.add(new Call.Failure(call, failure, findCulprit(call, result, pauses), pauses));
@@ -344,6 +369,33 @@ public final class Dispatcher {
             }
         }
         return null;
+    }
+
+    /**
+     * Pauses a partition with a strict order, once the failing event is known and the events before it are settled. Until
+     * then, smaller calls repeat the events.
+     */
+    private Call.Failure hold(Call call, DeliveryResult result, Outcome failure, boolean requestsPause) {
+        int index = result.acknowledged();
+        Slot slot = call.slots.get(index);
+        if (call.slots.size() == 1 || (!result.failedAsWhole() && call.settled == index)) {
+            heldAttempts = attempt(call, slot.record.event());
+            heldEvent = slot.record.event().id();
+            pausing++;
+            return new Call.Failure(call, failure, slot, true);
+        }
+        if (index == 0) {
+            sizer.conflicted();
+        } else {
+            slot.needs = Slot.Needs.OWN_CALL;
+            slot.failure = requestsPause || !result.failedAsWhole() ? failure : null;
+        }
+        return new Call.Failure(call, failure, null, false);
+    }
+
+    /** Returns how often an event has held a partition with a strict order. */
+    public int heldAttempts(Event event) {
+        return event.id().equals(heldEvent) ? heldAttempts : 0;
     }
 
     /** Removes and returns a call that has failed, or null. The caller MUST release it. */

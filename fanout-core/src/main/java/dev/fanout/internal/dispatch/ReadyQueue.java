@@ -100,6 +100,12 @@ final class ReadyQueue {
         return all.get((int) Dispatcher.samplePosition(n, 0, all.size() - 1));
     }
 
+    /** Returns the first entity in log order, of any tenant; null if there is none. */
+    @Nullable
+    EntityQueue oldest() {
+        return turns.stream().map(tenant -> tenant.ready.first()).min(BY_RANK).orElse(null);
+    }
+
     /** Uses up a turn of the entity's tenant. */
     void served(EntityQueue entity) {
         if (tenants.size() > 1) {

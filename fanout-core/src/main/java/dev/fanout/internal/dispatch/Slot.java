@@ -46,8 +46,9 @@ public final class Slot {
     final LogRecord record;
     final Page page;
 
-    /** The failure of the filter or an upcaster, which takes the place of a call. */
-    final @Nullable Outcome failure;
+    /** A failure that takes the place of a call: that of the filter, an upcaster, or a call that was rolled back. */
+    @Nullable
+    Outcome failure;
 
     Source source;
     Needs needs;

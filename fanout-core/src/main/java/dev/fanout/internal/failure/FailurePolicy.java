@@ -24,12 +24,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param schedule the declared intervals, which apply to every failure that is not permanent; empty if there are none
  * @param retriesByRule whether what {@link FailureKind} takes for transient is retried, without being listed
+ * @param strictOrder whether a failing event holds its partition, and is never parked
  */
 public record FailurePolicy(
         List<Duration> schedule,
         boolean retriesByRule,
         List<Class<? extends Throwable>> retryOn,
-        List<Class<? extends Throwable>> noRetryOn) {
+        List<Class<? extends Throwable>> noRetryOn,
+        boolean strictOrder) {
 
     /**
      * 55 retries in three days, 31 of them on the first. They are under a minute apart for six minutes, so that a short
@@ -46,7 +48,8 @@ public record FailurePolicy(
             .toList();
 
     /** The policy for failures that are not retried after parking. */
-    public static final FailurePolicy WITHOUT_RETRIES = new FailurePolicy(List.of(), false, List.of(), List.of());
+    public static final FailurePolicy WITHOUT_RETRIES =
+            new FailurePolicy(List.of(), false, List.of(), List.of(), false);
 
     /** An entity that was not tried for this long, as after a rollback or a long pause, waits for an operator. */
     public static final Duration STALE_AFTER = Duration.ofDays(7);
@@ -75,14 +78,16 @@ public record FailurePolicy(
     /** Returns the policy of a child. The child is null for a consumer of a queue that another process declares. */
     public static FailurePolicy of(@Nullable ChildSpec<?> child, Settings settings) {
         if (child == null) {
-            return new FailurePolicy(settings.retrySchedule(), settings.retryTransientFailures(), List.of(), List.of());
+            return new FailurePolicy(
+                    settings.retrySchedule(), settings.retryTransientFailures(), List.of(), List.of(), false);
         }
         boolean inherits = child.retryIntervals().isEmpty() && child.inheritsRetrySchedule();
         return new FailurePolicy(
                 inherits ? settings.retrySchedule() : child.retryIntervals(),
                 settings.retryTransientFailures() && child.retriesTransientFailures(),
                 child.retryOnTypes(),
-                child.noRetryOnTypes());
+                child.noRetryOnTypes(),
+                child.isStrictOrder());
     }
 
     /** Returns whether {@link #TRANSIENT_SCHEDULE} applies to any failure. {@link #isRetriedAutomatically} says to which. */

@@ -38,6 +38,13 @@ public final class ChildValidator {
             throw new StartRefusedException("child '" + child.name() + "' declares transactionPerEvent(), but has no"
                     + " transaction; declare it with transactional(..), or remove that option");
         }
+        if (child.isStrictOrder() && (child.kind() == Kind.QUEUE || child.isLatestOnly() || child.concurrency() > 1)) {
+            String other = child.kind() == Kind.QUEUE
+                    ? "queue()"
+                    : child.isLatestOnly() ? "latestOnly()" : "concurrency " + child.concurrency();
+            throw new StartRefusedException("child '" + child.name() + "' declares strictOrder() and " + other
+                    + ", which keeps no order across entities; remove one of them");
+        }
         if (child.timeout() != null && LazyGenerationProjection.projectionOf(child) == null) {
             throw new StartRefusedException(
                     "child '" + child.name() + "' declares timeout(..), but calls no projection; remove that option");

@@ -62,6 +62,7 @@ public abstract sealed class LazyGenerationProjection<P> implements BatchMethod.
                 .retryOn((Class<? extends Throwable>[]) child.retryOnTypes().toArray(Class<?>[]::new))
                 .noRetryOn((Class<? extends Throwable>[]) child.noRetryOnTypes().toArray(Class<?>[]::new));
         same = child.isTransactionPerEvent() ? same.transactionPerEvent() : same;
+        same = child.isStrictOrder() ? same.strictOrder() : same;
         same = child.timeout() == null ? same : same.timeout(child.timeout());
         return child.isLatestOnly() ? same.latestOnly() : same;
     }

@@ -55,6 +55,16 @@ public @interface FanoutHandler {
     String concurrency() default "";
 
     /**
+     * Whether a failing event holds its partition until it succeeds or an operator gives it up. The default {@link
+     * #concurrency} is then 1.
+     *
+     * @return true if other entities must not pass a failing event
+     * @see dev.fanout.ChildSpec#strictOrder()
+     * @since 0.9.0
+     */
+    boolean strictOrder() default false;
+
+    /**
      * The exceptions that no retry can fix. They park the event at once.
      *
      * @return classes that match an exception or any of its causes

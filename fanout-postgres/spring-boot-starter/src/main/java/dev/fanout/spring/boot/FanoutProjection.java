@@ -176,6 +176,15 @@ public @interface FanoutProjection {
     boolean transactionPerEvent() default false;
 
     /**
+     * Whether a failing event holds its partition until it succeeds or an operator gives it up.
+     *
+     * @return true if other entities must not pass a failing event
+     * @see dev.fanout.ChildSpec#strictOrder()
+     * @since 0.9.0
+     */
+    boolean strictOrder() default false;
+
+    /**
      * Whether to deliver only the newest event of each entity in a batch. Every event must then carry the entity's whole state.
      *
      * @return true to skip superseded events

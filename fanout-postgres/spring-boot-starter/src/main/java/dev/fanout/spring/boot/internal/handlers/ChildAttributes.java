@@ -72,6 +72,10 @@ record ChildAttributes(DeclaredBean bean, String subject, ChildSpec<Connection> 
         return value ? with(child.transactionPerEvent()) : this;
     }
 
+    ChildAttributes strictOrder(boolean value) {
+        return value ? with(child.strictOrder()) : this;
+    }
+
     /** Applies an attribute unless it resolves to the empty string. */
     ChildAttributes optional(
             String attribute, String value, BiFunction<ChildSpec<Connection>, String, ChildSpec<Connection>> set) {

@@ -101,7 +101,9 @@ final class HandlerDefinition implements Projection, TransactionalProjection<Con
                 .flatMap(method -> Arrays.stream(method.annotation().noRetryOn()))
                 .distinct()
                 .toArray(Class<?>[]::new);
-        String defaultConcurrency = isTransactional() ? "1" : DEFAULT_CONCURRENCY;
+        boolean strictOrder =
+                methods.stream().anyMatch(method -> method.annotation().strictOrder());
+        String defaultConcurrency = isTransactional() || strictOrder ? "1" : DEFAULT_CONCURRENCY;
         ChildSpec<Connection> child = ChildAttributes.named(
                         bean(), bean() + ", handler '" + name() + "'", "value", name())
                 .concurrency(shared("concurrency", FanoutHandler::concurrency, defaultConcurrency))
@@ -114,6 +116,7 @@ final class HandlerDefinition implements Projection, TransactionalProjection<Con
                 .fromBeginning(
                         methods.stream().anyMatch(method -> method.annotation().fromBeginning()))
                 .transactionPerEvent(methods.stream().anyMatch(FanoutHandlerMethod::requiresNew))
+                .strictOrder(strictOrder)
                 .child()
                 .filter(routes.filter(""));
         return isTransactional() ? child.transactional(this) : child.projection(this);

@@ -69,6 +69,7 @@ record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, Bean
                 .fromBeginning(annotation.fromBeginning())
                 .timeout(sourceOf("timeout", bean, annotation).timeout())
                 .transactionPerEvent(perEvent)
+                .strictOrder(sourceOf("strictOrder", bean, annotation).strictOrder())
                 .child()
                 .retryTransientFailures(annotation.retryTransientFailures());
         Filter filter = bean.attribute("filter", annotation.filter(), methods::filter);
