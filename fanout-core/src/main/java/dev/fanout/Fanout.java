@@ -17,6 +17,7 @@ import dev.fanout.internal.admin.StreamDeletion;
 import dev.fanout.internal.admin.TenantEventReader;
 import dev.fanout.internal.admin.TimerScheduler;
 import dev.fanout.internal.append.AppendPlan;
+import dev.fanout.internal.append.BatchOrder;
 import dev.fanout.internal.append.FanoutInterceptorChain;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.runtime.ArgumentChecks;
@@ -185,7 +186,8 @@ public final class Fanout<T> implements AutoCloseable {
 
     /**
      * Appends events to many entities in one round trip. Entities are locked in a fixed order, so two batches cannot
-     * deadlock. A batch over {@link Settings#batchBytes()} is refused, and nothing is written.
+     * deadlock. The events are written in the order of the list. A batch over {@link Settings#batchBytes()} is refused,
+     * and nothing is written.
      *
      * @param tx the application's open transaction
      * @param batch the appends; an entity may occur more than once
@@ -206,7 +208,7 @@ public final class Fanout<T> implements AutoCloseable {
     }
 
     private List<Appended> write(T tx, AppendPlan plan) {
-        List<Appended> appended = plan.appended(engine.store().appends().append(tx, plan.inLockOrder()));
+        List<Appended> appended = plan.appended(BatchOrder.append(engine.store(), tx, plan.appends()));
         engine.appended(false);
         return appended;
     }

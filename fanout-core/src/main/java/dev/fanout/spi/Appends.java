@@ -153,7 +153,7 @@ public interface Appends<T> {
      *
      * @param tx the application's transaction
      * @param batch at least one append, sorted by entity (the lock order); appends to the same entity apply in list
-     *     order
+     *     order. fanout's own stores sort their locks themselves, so they and their decorators receive the caller's order
      * @return one result per append
      * @throws dev.fanout.AppendRefusedException if the handle has no active, writable transaction
      * @throws dev.fanout.VersionConflictException if an expected version does not match, or a source version does not

@@ -83,6 +83,7 @@ import dev.fanout.spi.internal.ItemRetries;
 import dev.fanout.spi.internal.LogHeads;
 import dev.fanout.spi.internal.LogProbes;
 import dev.fanout.spi.internal.NodeVersions;
+import dev.fanout.spi.internal.OrderedBatches;
 import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.PendingChanges;
 import dev.fanout.spi.internal.PoolUsage;
@@ -207,6 +208,7 @@ public final class PostgresStore implements Store<Connection> {
         extensions.register(ScheduledRetries.class, parked);
         extensions.register(SharedPolls.class, leases);
         extensions.register(TableSizes.class, distances);
+        extensions.register(OrderedBatches.class, appends);
         extensions.register(Timers.class, new PostgresTimers(storeContext, appends));
         if (ownPool == null) {
             DirectConnections.usageOf(settings.pool).ifPresent(usage -> extensions.register(PoolUsage.class, usage));

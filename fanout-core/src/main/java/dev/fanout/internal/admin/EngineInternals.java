@@ -6,6 +6,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.Rebuild;
 import dev.fanout.Settings;
 import dev.fanout.internal.append.AppendPlan;
+import dev.fanout.internal.append.BatchOrder;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.rebuild.RebuildPlanner;
 import dev.fanout.internal.topology.DeclarationMapper;
@@ -21,7 +22,6 @@ import dev.fanout.spi.internal.engine.ManagedStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -148,11 +148,8 @@ public final class EngineInternals<T> implements EngineAccess.Internals<T> {
 
     @Override
     public void write(T tx, Collection<Prepared> batch) {
-        List<Appends.EntityAppend> inLockOrder = batch.stream()
-                .map(Prepared::append)
-                .sorted(Comparator.comparing(Appends.EntityAppend::entity))
-                .toList();
-        engine.store().appends().append(tx, inLockOrder);
+        BatchOrder.append(
+                engine.store(), tx, batch.stream().map(Prepared::append).toList());
         engine.appended(false);
     }
 

@@ -14,34 +14,25 @@ import dev.fanout.spi.Appends.Route;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.internal.engine.DirectAppends.Prepared;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.stream.IntStream;
 
 /**
- * A batch of appends that has been validated, encoded, routed and sorted into lock order. Also maps the store's results
- * back to the caller's order. Validation happens before the store is called, so that a refusal leaves the application's
- * transaction usable.
+ * A batch of appends that has been validated, encoded and routed. Validation happens before the store is called, so that
+ * a refusal leaves the application's transaction usable.
  */
 public final class AppendPlan {
 
-    private final List<EntityAppend> inLockOrder;
+    private final List<EntityAppend> appends;
     private final List<Set<String>> streams;
-    private final List<Integer> callerIndex;
     private final AppendRoutingTable routingTable;
 
-    private AppendPlan(
-            List<EntityAppend> inLockOrder,
-            List<Set<String>> streams,
-            List<Integer> callerIndex,
-            AppendRoutingTable routingTable) {
-        this.inLockOrder = inLockOrder;
+    private AppendPlan(List<EntityAppend> appends, List<Set<String>> streams, AppendRoutingTable routingTable) {
+        this.appends = appends;
         this.streams = streams;
-        this.callerIndex = callerIndex;
         this.routingTable = routingTable;
     }
 
@@ -69,37 +60,26 @@ public final class AppendPlan {
             resolved.add(resolve(append, targetStreams, encoder, upcasters, platform));
             streams.add(targetStreams.names());
         }
-        if (batch.size() == 1) {
-            return new AppendPlan(resolved, streams, List.of(0), routingTable);
-        }
-        List<Integer> order = IntStream.range(0, batch.size())
-                .boxed()
-                .sorted(Comparator.comparing((Integer i) -> resolved.get(i).entity()))
-                .toList();
-        return new AppendPlan(
-                order.stream().map(resolved::get).toList(),
-                order.stream().map(streams::get).toList(),
-                order,
-                routingTable);
+        return new AppendPlan(resolved, streams, routingTable);
     }
 
-    /** Returns the appends sorted by entity. Appends to the same entity keep the caller's order. */
-    public List<EntityAppend> inLockOrder() {
-        return inLockOrder;
+    /** Returns the appends in the caller's order. */
+    public List<EntityAppend> appends() {
+        return appends;
     }
 
     /** Returns the plan's only event for a later write. */
     public Prepared prepared() {
-        NewEvent event = inLockOrder.get(0).events().get(0);
+        NewEvent event = appends.get(0).events().get(0);
         long bytes = Utf8Length.length(event.payload()) + NewEvent.size(event.headers());
-        return new Prepared(inLockOrder.get(0), bytes + AppendPayloadEncoder.BYTES_PER_EVENT);
+        return new Prepared(appends.get(0), bytes + AppendPayloadEncoder.BYTES_PER_EVENT);
     }
 
-    /** Converts the store's results, which are in lock order, to API results in the caller's order. */
+    /** Converts the store's results to API results. */
     public List<Appended> appended(List<Result> results) {
         Appended[] appended = new Appended[results.size()];
         for (int i = 0; i < appended.length; i++) {
-            appended[callerIndex.get(i)] = appended(inLockOrder.get(i), streams.get(i), results.get(i));
+            appended[i] = appended(appends.get(i), streams.get(i), results.get(i));
         }
         return List.of(appended);
     }

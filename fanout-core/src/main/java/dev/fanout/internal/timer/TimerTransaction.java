@@ -20,7 +20,6 @@ import dev.fanout.spi.internal.Timers.Retry;
 import dev.fanout.spi.internal.Timers.Target;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -130,7 +129,6 @@ public final class TimerTransaction<T> {
                 }
             }
             if (!appending.isEmpty()) {
-                appending.sort(Comparator.comparing(EntityAppend::entity));
                 requireCreated(absent, appends.append(tx, appending));
             }
             return finished;

@@ -136,7 +136,7 @@ class AppendPlanTest {
         EntityAppend planned = plan(Append.to("asset", "1")
                         .eventJson("asset.made", " {\"n\":1e3}\n")
                         .stateJson("[1e2,2]"))
-                .inLockOrder()
+                .appends()
                 .get(0);
         assertThat(planned.events().get(0).payload()).isEqualTo("{\"n\": 1000.0}");
         assertThat(planned.state()).hasValue("[100.0, 2]");
@@ -157,7 +157,7 @@ class AppendPlanTest {
     @Test
     void headers_count_as_the_payload_does() {
         Append fits = Append.to("asset", "1").event("asset.made", null).header("h", "v".repeat(LIMIT - 13));
-        NewEvent event = plan(fits).inLockOrder().get(0).events().get(0);
+        NewEvent event = plan(fits).appends().get(0).events().get(0);
         assertThat(event.size()).isEqualTo(LIMIT);
 
         assertRefused(
@@ -178,20 +178,19 @@ class AppendPlanTest {
     }
 
     @Test
-    void a_batch_is_put_in_lock_order_and_answered_in_the_callers_order() {
+    void a_batch_is_planned_and_answered_in_the_callers_order() {
         AppendPlan plan = plan(
                 Append.to("order", "2").event("e1", null),
                 Append.to("asset", "9").event("e2", null).event("e3", null),
                 Append.to("order", "2").event("e4", null),
                 Append.to("asset", "1").event("e5", null).historyOnly());
 
-        assertThat(plan.inLockOrder().stream().map(EntityAppend::entity).map(EntityRef::id))
-                .containsExactly("1", "9", "2", "2");
-        assertThat(plan.inLockOrder().stream()
-                        .flatMap(one -> one.events().stream().map(NewEvent::type)))
-                .containsExactly("e5", "e2", "e3", "e1", "e4");
+        assertThat(plan.appends().stream().map(EntityAppend::entity).map(EntityRef::id))
+                .containsExactly("2", "9", "2", "1");
+        assertThat(plan.appends().stream().flatMap(one -> one.events().stream().map(NewEvent::type)))
+                .containsExactly("e1", "e2", "e3", "e4", "e5");
 
-        List<Appended> appended = plan.appended(List.of(written(1), written(7), written(3), written(4)));
+        List<Appended> appended = plan.appended(List.of(written(3), written(7), written(4), written(1)));
 
         assertThat(appended).extracting(Appended::version).containsExactly(3L, 7L, 4L, 1L);
         assertThat(appended.get(1).events()).extracting(Appended.Id::version).containsExactly(6L, 7L);
@@ -208,7 +207,7 @@ class AppendPlanTest {
         Appended appended = plan.appended(List.of(new Result.Repeated(List.of(earlier), Set.of())))
                 .get(0);
 
-        assertThat(plan.inLockOrder().get(0).key()).isEqualTo(Optional.of("cmd-42"));
+        assertThat(plan.appends().get(0).key()).isEqualTo(Optional.of("cmd-42"));
         assertThat(appended.repeated()).isTrue();
         assertThat(appended.events()).containsExactly(earlier);
     }
@@ -241,7 +240,7 @@ class AppendPlanTest {
                 .toArray(Append[]::new));
 
         List<UUID> ids =
-                plan.inLockOrder().stream().map(one -> one.events().get(0).id()).toList();
+                plan.appends().stream().map(one -> one.events().get(0).id()).toList();
         assertThat(ids).doesNotHaveDuplicates().allMatch(id -> id.version() == 4 && id.variant() == 2);
     }
 

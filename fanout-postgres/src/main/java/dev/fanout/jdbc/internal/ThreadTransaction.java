@@ -3,6 +3,7 @@ package dev.fanout.jdbc.internal;
 
 import dev.fanout.EntityRef;
 import dev.fanout.spi.Appends;
+import dev.fanout.spi.Appends.EntityAppend;
 import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -40,7 +41,7 @@ public final class ThreadTransaction implements AutoCloseable {
     private final List<ThreadTransaction> open = OPEN.get();
     private final Supplier<Connection> connection;
     private final BitSet appended = new BitSet();
-    private @Nullable Consumer<List<EntityRef>> beforeAppend;
+    private @Nullable Consumer<List<EntityAppend>> beforeAppend;
 
     /** Registers a transaction until {@link #close}. The connection is supplied on demand, because it may be lazy. */
     public ThreadTransaction(Supplier<Connection> connection) {
@@ -62,12 +63,12 @@ public final class ThreadTransaction implements AutoCloseable {
         return appended;
     }
 
-    /** Returns the action that writes deferred events before an append to their entities, if events were deferred. */
-    public @Nullable Consumer<List<EntityRef>> beforeAppend() {
+    /** Returns the action that writes deferred events before an append would overtake them, if events were deferred. */
+    public @Nullable Consumer<List<EntityAppend>> beforeAppend() {
         return beforeAppend;
     }
 
-    public void beforeAppend(Consumer<List<EntityRef>> action) {
+    public void beforeAppend(Consumer<List<EntityAppend>> action) {
         beforeAppend = action;
     }
 

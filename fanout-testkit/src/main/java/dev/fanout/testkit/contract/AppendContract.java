@@ -4,11 +4,14 @@ package dev.fanout.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.Entity;
 import dev.fanout.EntityRef;
 import dev.fanout.VersionConflictException;
 import dev.fanout.spi.Appends.Result;
+import dev.fanout.spi.Appends.Route;
+import dev.fanout.spi.internal.OrderedBatches;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;
@@ -225,6 +228,58 @@ abstract class AppendContract<T> extends StoreFixture<T> {
         assertThat(version("a")).isEqualTo(8);
         assertThat(version("b")).isEqualTo(16);
         assertThat(version("c")).isEqualTo(8);
+    }
+
+    @Test
+    void a_batch_is_published_in_list_order() throws Exception {
+        assumeTrue(store.extension(OrderedBatches.class).isPresent());
+        Route route = route(audit());
+        appended(AppendBuilder.to("b").key("old").event());
+        List<Result> results = appended(
+                AppendBuilder.to("c").key("new").event(route).event(route),
+                AppendBuilder.to("b").key("old").event(route),
+                AppendBuilder.to("a").expecting(0).event(route),
+                AppendBuilder.to("c").key("new").event(route),
+                AppendBuilder.to("c").expecting(2).tombstone(route),
+                AppendBuilder.to("b").event(route));
+        publish(new PollBuilder(takeLane()));
+
+        assertThat(read(audit()))
+                .map(logged -> logged.event().entity().id() + logged.event().version())
+                .containsExactly("c1", "c2", "a1", "c3", "b2");
+        assertThat(results.get(1)).isInstanceOf(Result.Repeated.class);
+        assertThat(appended(AppendBuilder.to("c").key("new").event())).containsExactly(results.get(3));
+    }
+
+    @Test
+    void an_unsorted_batch_reports_the_first_conflict_in_lock_order() throws Exception {
+        assumeTrue(store.extension(OrderedBatches.class).isPresent());
+        VersionConflictException conflict = conflict(
+                AppendBuilder.to("c").expecting(1).event(),
+                AppendBuilder.to("a").event(route(audit())),
+                AppendBuilder.to("b").expecting(1).event());
+
+        assertThat(conflict.entity().id()).isEqualTo("b");
+        assertThat(find("a")).isEmpty();
+        assertThat(waiting()).isZero();
+    }
+
+    @Test
+    void opposite_batches_do_not_deadlock() throws Exception {
+        assumeTrue(store.extension(OrderedBatches.class).isPresent());
+        List<Future<List<Result>>> batches = new ArrayList<>();
+        T holder = harness.begin();
+        append(holder, AppendBuilder.to("b").event());
+        for (List<String> ids : List.of(List.of("a", "b", "c"), List.of("c", "b", "a"))) {
+            batches.add(inBackground(() -> appended(
+                    ids.stream().map(id -> AppendBuilder.to(id).event()).toArray(AppendBuilder[]::new))));
+        }
+        assertThatThrownBy(() -> batches.get(1).get(100, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
+        harness.commit(holder);
+        for (Future<List<Result>> batch : batches) {
+            await(batch);
+        }
+        assertThat(version("b")).isEqualTo(3);
     }
 
     @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.Appended;
 import dev.fanout.EntityRef;
 import dev.fanout.VersionConflictException;
 import dev.fanout.spi.Appends.EntityAppend;
@@ -8,12 +9,13 @@ import dev.fanout.spi.Appends.NewEvent;
 import dev.fanout.spi.Appends.Result;
 import dev.fanout.spi.Appends.Route;
 import java.time.Instant;
-import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Plans the writes of an append batch. Validates every append before writing any, so that a rejection leaves the
@@ -32,7 +34,24 @@ final class AppendPlan {
         this.table = transaction.database.entities;
     }
 
-    Result add(EntityAppend append) {
+    /** Locks and validates in sorted order, and then draws sequence numbers and outbox ids in list order. */
+    List<Result> append(List<EntityAppend> batch) {
+        Result[] results = new Result[batch.size()];
+        IntStream.range(0, batch.size())
+                .boxed()
+                .sorted(Comparator.comparing(i -> batch.get(i).entity()))
+                .forEachOrdered(i -> results[i] = add(batch.get(i)));
+        for (int i = 0; i < results.length; i++) {
+            if (results[i] instanceof Result.Written written) {
+                addEvents(batch.get(i), written.version());
+            }
+        }
+        transaction.entities.addAll(planned);
+        planned.events.forEach(event -> transaction.database.outbox.allocateIds(transaction.outbox, event));
+        return List.of(results);
+    }
+
+    private Result add(EntityAppend append) {
         if (checksVersionBeforeLocking(append)) {
             check(append, row(append.entity()));
         }
@@ -51,12 +70,6 @@ final class AppendPlan {
         return expects && (append.key().isEmpty() || row(append.entity()).isEmpty());
     }
 
-    /** Adds the writes to the transaction and allocates outbox ids, after locking and in version order per entity. */
-    void write() {
-        transaction.entities.addAll(planned);
-        planned.events.forEach(event -> transaction.database.outbox.allocateIds(transaction.outbox, event));
-    }
-
     private Optional<Result> repeated(EntityRef entity, String key) {
         EntityTable.IdempotencyKey wanted = new EntityTable.IdempotencyKey(entity, key);
         return Optional.ofNullable(planned.keys.get(wanted))
@@ -69,13 +82,12 @@ final class AppendPlan {
         Optional<EntityTable.EntityRow> before = row(append.entity());
         check(append, before);
         long no = before.map(EntityTable.EntityRow::no).orElseGet(table::nextNo);
-        List<EventRow> events = events(append, no, version(before));
-        long version = events.get(events.size() - 1).version();
-        planned.events.addAll(events);
+        long version = version(before) + append.events().size();
         planned.rows.put(append.entity(), after(append, before, no, version));
         append.key()
-                .ifPresent(
-                        key -> planned.keys.put(new EntityTable.IdempotencyKey(append.entity(), key), repeat(events)));
+                .ifPresent(key -> planned.keys.put(
+                        new EntityTable.IdempotencyKey(append.entity(), key),
+                        repeat(append.events(), version(before))));
         return new Result.Written(version);
     }
 
@@ -94,12 +106,12 @@ final class AppendPlan {
         });
     }
 
-    private List<EventRow> events(EntityAppend append, long no, long version) {
-        List<EventRow> events = new ArrayList<>();
+    private void addEvents(EntityAppend append, long lastVersion) {
+        long no = row(append.entity()).orElseThrow().no();
+        long version = lastVersion - append.events().size();
         for (NewEvent event : append.events()) {
-            events.add(new EventRow(table.nextSeq(), append.entity(), no, version + events.size() + 1, event, now));
+            planned.events.add(new EventRow(table.nextSeq(), append.entity(), no, ++version, event, now));
         }
-        return events;
     }
 
     private static EntityTable.EntityRow after(
@@ -134,9 +146,12 @@ final class AppendPlan {
     }
 
     /** Builds the result returned to a later append with the same idempotency key. */
-    private static Result.Repeated repeat(List<EventRow> events) {
+    private static Result.Repeated repeat(List<NewEvent> events, long versionBefore) {
         Set<Integer> streams =
-                events.get(0).facts().routes().stream().map(Route::stream).collect(Collectors.toSet());
-        return new Result.Repeated(events.stream().map(EventRow::id).toList(), streams);
+                events.get(0).routes().stream().map(Route::stream).collect(Collectors.toSet());
+        List<Appended.Id> ids = IntStream.range(0, events.size())
+                .mapToObj(i -> new Appended.Id(events.get(i).id(), versionBefore + i + 1))
+                .toList();
+        return new Result.Repeated(ids, streams);
     }
 }

@@ -5,13 +5,13 @@ import dev.fanout.Entity;
 import dev.fanout.EntityRef;
 import dev.fanout.spi.Appends;
 import dev.fanout.spi.Layout;
-import java.util.ArrayList;
+import dev.fanout.spi.internal.OrderedBatches;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
 /** Implements {@link Appends} in memory. */
-final class MemoryAppends implements Appends<MemoryTransaction> {
+final class MemoryAppends implements Appends<MemoryTransaction>, OrderedBatches {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -28,10 +28,7 @@ final class MemoryAppends implements Appends<MemoryTransaction> {
         Objects.requireNonNull(tx, "tx");
         return nodeConnection.read(() -> {
             tx.requireLive();
-            AppendPlan plan = new AppendPlan(tx, database.clock.instant());
-            List<Result> results = new ArrayList<>(batch.size());
-            batch.forEach(append -> results.add(plan.add(append)));
-            plan.write();
+            List<Result> results = new AppendPlan(tx, database.clock.instant()).append(batch);
             // MUST come last: a held lane guarantees a later relay poll only to a transaction that already has its id
             wake(tx, batch, results);
             return results;

@@ -41,6 +41,7 @@ import dev.fanout.spi.internal.InstanceProbes;
 import dev.fanout.spi.internal.ItemRetries;
 import dev.fanout.spi.internal.LogHeads;
 import dev.fanout.spi.internal.LogProbes;
+import dev.fanout.spi.internal.OrderedBatches;
 import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.PendingChanges;
 import dev.fanout.spi.internal.RateLimitRecords;
@@ -132,6 +133,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         extensions.register(RateLimitRecords.class, new MemoryRateLimits(database, nodeConnection));
         extensions.register(ScheduledRetries.class, parked);
         extensions.register(SharedPolls.class, leases);
+        extensions.register(OrderedBatches.class, appends);
         extensions.register(Timers.class, new MemoryTimers(database, nodeConnection, appends));
     }
 

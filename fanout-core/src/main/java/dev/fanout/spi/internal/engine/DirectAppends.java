@@ -54,7 +54,7 @@ public interface DirectAppends<T> {
     Prepared prepare(T tx, Append append);
 
     /**
-     * Writes prepared appends in one call, in lock order. Appends to the same entity keep their order.
+     * Writes prepared appends in one call, in the given order.
      *
      * @param tx the transaction that prepared them
      * @param batch the appends

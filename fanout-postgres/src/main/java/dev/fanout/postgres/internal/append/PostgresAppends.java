@@ -15,6 +15,7 @@ import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.topology.LayoutRegistry;
 import dev.fanout.spi.Appends;
 import dev.fanout.spi.Layout;
+import dev.fanout.spi.internal.OrderedBatches;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -33,7 +34,7 @@ import java.util.Set;
  * <p>A failed statement aborts the application's transaction. This class therefore validates what it can before sending
  * anything, and the statements return conflicts and duplicates as values instead of errors.
  */
-public final class PostgresAppends implements Appends<Connection> {
+public final class PostgresAppends implements Appends<Connection>, OrderedBatches {
 
     private final StoreContext storeContext;
     private final LayoutRegistry layoutRegistry;
@@ -56,7 +57,7 @@ public final class PostgresAppends implements Appends<Connection> {
         try {
             requireWritable(tx);
             List<EntityRef> entities = batch.stream().map(EntityAppend::entity).toList();
-            writeDeferred(tx, entities);
+            writeDeferred(tx, batch);
             ended = storeContext.selfDeadlockGuard().beforeAppend(tx, entities);
             if (DistinctBatchCall.supports(batch)) {
                 return distinctCall.run(tx, batch);
@@ -80,12 +81,12 @@ public final class PostgresAppends implements Appends<Connection> {
     }
 
     /** Keeps an append from overtaking the events that wait for the commit of the same transaction. */
-    private static void writeDeferred(Connection tx, List<EntityRef> entities) {
+    private static void writeDeferred(Connection tx, List<EntityAppend> batch) {
         for (ThreadTransaction open : ThreadTransaction.open()) {
             var action = open.beforeAppend();
             if (action != null
                     && SelfDeadlockGuard.physical(open.connection()).equals(SelfDeadlockGuard.physical(tx))) {
-                action.accept(entities);
+                action.accept(batch);
             }
         }
     }

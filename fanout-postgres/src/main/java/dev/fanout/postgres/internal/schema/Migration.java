@@ -71,6 +71,7 @@ record Migration(String version, String script, int checksum) {
         "V40__crash_notes.sql",
         "V41__event_discards.sql",
         "V42__failure_facts.sql",
+        "V43__ordered_batches.sql",
     };
 
     static int count() {

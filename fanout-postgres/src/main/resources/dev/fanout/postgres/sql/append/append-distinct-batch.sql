@@ -7,6 +7,7 @@
 -- Index: entity (tenant, type, id).
 -- The upsert MUST sort as the function append_batch does. It locks existing and new entities in that one order.
 -- MUST stay a chain, as in append-one.sql: entity's lock, event, outbox id, wake.
+-- MUST draw seq and the outbox ids in the order of the parameters. OFFSET 0 keeps each draw behind its sort.
 -- Every row has a match in both joins. FULL rules out a nested loop, which a low row estimate would make quadratic.
 with given as (
     select *
@@ -32,13 +33,15 @@ with given as (
     insert into ${schema}.event (entity_no, version, id, size, type, deleted, streams, payload, headers)
     select l.no, l.version, l.event_id::uuid, pg_catalog.octet_length(l.payload) + coalesce(pg_catalog.octet_length(l.headers), 0),
            l.event_type, l.deleted, array[l.stream], l.payload::jsonb, l.headers::jsonb
-      from locked l
+      from (select * from locked order by nth offset 0) l
     returning seq, entity_no
 ), queued as (
     insert into ${schema}.outbox (id, event_seq, lane, stream, partition)
-    select ${schema}.outbox_id(l.lane), w.seq, l.lane, l.stream, l.partition
-      from written w
-      full join (select no, lane, stream, partition from locked) l on l.no = w.entity_no
+    select ${schema}.outbox_id(o.lane), o.seq, o.lane, o.stream, o.partition
+      from (select w.seq, l.lane, l.stream, l.partition
+              from written w
+              full join (select no, lane, stream, partition from locked) l on l.no = w.entity_no
+             order by w.seq offset 0) o
     returning 1
 )
 select (select pg_catalog.array_agg(l.version order by l.nth) from locked l),

@@ -14,6 +14,7 @@ import dev.fanout.spi.internal.HistoryPolicies;
 import dev.fanout.spi.internal.InstanceProbes;
 import dev.fanout.spi.internal.LogHeads;
 import dev.fanout.spi.internal.LogProbes;
+import dev.fanout.spi.internal.OrderedBatches;
 import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.RateLimitRecords;
 import dev.fanout.spi.internal.ScheduledRetries;
@@ -45,6 +46,7 @@ class UnreliableStoreTest {
                         InstanceProbes.class,
                         LogHeads.class,
                         LogProbes.class,
+                        OrderedBatches.class,
                         ParkedSelections.class,
                         RateLimitRecords.class,
                         ScheduledRetries.class,

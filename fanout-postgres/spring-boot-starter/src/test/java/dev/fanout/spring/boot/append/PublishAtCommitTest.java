@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.Append;
+import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutInterceptor;
 import dev.fanout.spring.boot.EventAppender;
@@ -184,6 +185,50 @@ class PublishAtCommitTest {
             publish("mixed", 3);
         });
         assertThat(notes("mixed")).containsExactly("1", "2", "3");
+    }
+
+    @Test
+    void events_are_written_in_the_order_of_their_publication_also_over_the_batch_limit() {
+        List<String> ids = List.of("sequence-d", "sequence-c", "sequence-d", "sequence-b", "sequence-a");
+        tx.executeWithoutResult(status -> ids.forEach(id -> publish(id, "x".repeat(600_000))));
+        assertThat(idsInHistory("sequence-%")).isEqualTo(ids);
+    }
+
+    @Test
+    @SuppressWarnings("unchecked")
+    void a_direct_append_follows_the_published_events_of_its_stream() {
+        Fanout<Connection> fanout = context.getBean(Fanout.class);
+        tx.executeWithoutResult(status -> {
+            publish("turn-5", 0);
+            context.getBean(EventAppender.class).append(sold("default", "turn-4"));
+            publish("turn-3", 0);
+            jdbc.execute((Connection connection) -> fanout.append(connection, sold("default", "turn-2")));
+            publish("turn-1", 0);
+        });
+        assertThat(idsInHistory("turn-%")).containsExactly("turn-5", "turn-4", "turn-3", "turn-2", "turn-1");
+    }
+
+    @Test
+    void a_direct_append_of_another_tenant_or_outside_the_stream_leaves_published_events_waiting() {
+        EventAppender appender = context.getBean(EventAppender.class);
+        tx.executeWithoutResult(status -> {
+            publish("waiting", 0);
+            appender.append(sold("other", "unrelated"));
+            appender.append(sold("default", "unrelated").historyOnly());
+            assertThat(notes("waiting")).isEmpty();
+        });
+        assertThat(notes("waiting")).hasSize(1);
+    }
+
+    private static Append sold(String tenant, String id) {
+        return Append.to(new EntityRef(tenant, "product", id)).event("product.sold", new Sold(id, 0));
+    }
+
+    private List<String> idsInHistory(String ids) {
+        return jdbc.queryForList(
+                "select payload ->> 'id' from fanout.event where payload ->> 'id' like ? order by seq",
+                String.class,
+                ids);
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.fanout.spring.boot.internal.append;
 
 import dev.fanout.EntityRef;
 import dev.fanout.jdbc.internal.ThreadTransaction;
+import dev.fanout.spi.Appends.EntityAppend;
 import dev.fanout.spring.boot.EventAppender;
 import dev.fanout.spring.boot.internal.DataSourceTargets;
 import java.sql.Connection;
@@ -11,8 +12,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -119,14 +122,22 @@ public final class LiveTransaction implements TransactionSynchronization, Priori
 
     /** Returns the unwritten events of an appender. Several contexts can share a transaction manager. */
     PendingEvents pending(EventAppender appender, Supplier<PendingEvents> empty) {
-        registration.beforeAppend(this::writeBefore);
+        registration.beforeAppend(batch -> writeIfAny(PendingEvents.precedes(batch)));
         return pending.computeIfAbsent(appender, key -> empty.get());
     }
 
-    /** Writes nothing while suspended, when {@link #connection} belongs to another transaction. */
+    /** Writes the pending events if any belongs to these entities. */
     void writeBefore(List<EntityRef> entities) {
+        if (!pending.isEmpty()) {
+            Set<EntityRef> distinct = Set.copyOf(entities);
+            writeIfAny(event -> distinct.contains(event.entity()));
+        }
+    }
+
+    /** Writes nothing while suspended, when {@link #connection} belongs to another transaction. */
+    private void writeIfAny(Predicate<EntityAppend> condition) {
         if (holder.equals(TransactionSynchronizationManager.getResource(dataSource))) {
-            pending.values().forEach(events -> events.writeBefore(entities));
+            pending.values().forEach(events -> events.writeIfAny(condition));
         }
     }
 
