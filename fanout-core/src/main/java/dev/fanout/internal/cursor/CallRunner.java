@@ -75,6 +75,7 @@ final class CallRunner {
         if (failure != null) {
             throw failure;
         }
+        reader.holdLaterEvents();
         CallLimits.Grant grant = limits.acquire(window);
         if (grant.calls() > 0) {
             if (input == Input.UNKNOWN) {
@@ -115,6 +116,7 @@ final class CallRunner {
     }
 
     private DeliveryResult callOnce() throws Exception {
+        boolean keptOrder = dispatcher.keepsOrder();
         Call call = take(reader.isShared());
         DeliveryResult result = DeliveryResult.NOT_CALLED;
         if (call != null) {
@@ -123,6 +125,9 @@ final class CallRunner {
                 result = deliver(call, Math.min(TimeSlice.LENGTH, Math.max(MIN_SLICE, due)));
             } finally {
                 executor.complete(call, result);
+            }
+            if (call.isRetry() || dispatcher.keepsOrder() != keptOrder) {
+                reader.holdLaterEvents();
             }
         }
         return result;

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param interceptedForHistory like {@code intercepted}, for events that are read from the history
  * @param deliveryContext sets the application's context around the projection; null if it has none
  * @param serial whether its transactions run one at a time across all partitions and processes
+ * @param ordered whether the child gets each tenant's events in the order of the log, also across entities
  */
 public record ChildRuntime<T>(
         ChildSpec<T> spec,
@@ -43,7 +44,8 @@ public record ChildRuntime<T>(
         ChildSpec<T> interceptedForHistory,
         @Nullable DeliveryContext deliveryContext,
         PeriodicWork periodicWork,
-        boolean serial) {
+        boolean serial,
+        boolean ordered) {
 
     /** Returns a runtime for a backfill. Its filter MUST include the parents', which history events have not passed. */
     public ChildRuntime<T> forBackfill(ChildFilter filter, ChildSpec<T> projection) {
@@ -61,6 +63,7 @@ public record ChildRuntime<T>(
                 projection,
                 deliveryContext,
                 periodicWork,
-                serial);
+                serial,
+                ordered);
     }
 }

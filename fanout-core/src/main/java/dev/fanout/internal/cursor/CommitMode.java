@@ -24,14 +24,15 @@ sealed interface CommitMode {
         boolean oneTenant = child.deliveryContext() != null;
         boolean oneEvent = spec.isTransactionPerEvent();
         if (spec.projection() != null) {
-            return new External(new Target(threads, oneTenant, false, oneEvent));
+            return new External(new Target(threads, oneTenant, false, oneEvent, child.ordered()));
         }
         if (spec.transactional() == null) {
-            return new CheckpointOnly(new Target(threads, false, false, oneEvent), child.forwardingTarget());
+            return new CheckpointOnly(
+                    new Target(threads, false, false, oneEvent, child.ordered()), child.forwardingTarget());
         }
         return storeCommitsGates && (oneEvent || threads > 1)
-                ? new GatePerEvent(new Target(threads, oneTenant, true, oneEvent))
-                : new SharedTransaction(new Target(1, oneTenant, true, oneEvent));
+                ? new GatePerEvent(new Target(threads, oneTenant, true, oneEvent, child.ordered()))
+                : new SharedTransaction(new Target(1, oneTenant, true, oneEvent, child.ordered()));
     }
 
     /** A call writes to another store, and a checkpoint follows. A failed call keeps the events that it has acknowledged. */

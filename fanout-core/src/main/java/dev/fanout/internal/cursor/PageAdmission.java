@@ -50,6 +50,8 @@ record PageAdmission(
         OTHER_ENTITIES,
         /** Those of tenants that have few events in the window. */
         QUIET_TENANTS,
+        /** All, also beyond a batch, because the window's events wait for them. */
+        EARLIER,
         NONE,
         /** Those of failing entities too. */
         RETRY

@@ -22,7 +22,10 @@ import dev.fanout.spi.UnreadableException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +42,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>The oldest events all fail. It skips everything but samples, in case they share a dead endpoint.
  * </ul>
  *
- * <p>A skipped entity or tenant catches up when the window holds nothing more of it.
+ * <p>A skipped entity or tenant catches up when the window holds nothing more of it. For an ordered child, the tenant's
+ * later events {@linkplain #holdLaterEvents wait} for that, unless the entity still fails.
  */
 final class WindowReader {
 
@@ -166,6 +170,7 @@ final class WindowReader {
             log.verify();
         }
         boolean advanced = readRetries(position);
+        advanced |= readEarlier();
         long begun = partition.now();
         boolean isFull = window.load() > HALF_FULL;
         if (isFull && pausedUntil - begun > 0) {
@@ -223,10 +228,32 @@ final class WindowReader {
 
     private boolean catchUp() {
         Mode mode = skipped.size() == 0 ? null : mode();
-        if (mode == null) {
-            return false;
+        return mode != null && catchUp(mode, range -> true);
+    }
+
+    /** Keeps an ordered child's next calls from passing skipped records. Returns the tenants that cannot continue without them. */
+    Set<String> holdLaterEvents() {
+        return window.holdFrom(dispatcher.keepsOrder() ? skipped.firstByTenant(range -> !isFailing(range)) : Map.of());
+    }
+
+    /** Reads the records that the window's events wait for. If that is impossible, the reader starts again at the cursor. */
+    private boolean readEarlier() {
+        Set<String> held = holdLaterEvents();
+        boolean hasRead = held.isEmpty();
+        try {
+            hasRead = hasRead
+                    || (window.load() <= OVERFULL && catchUp(Mode.EARLIER, range -> held.contains(range.tenant())));
+        } finally {
+            if (!hasRead) {
+                unload();
+                front = cursor.position();
+            }
         }
-        List<Range> ranges = skipped.firstPage(range -> isWanted(range, mode), front, pageSizer.records());
+        return !held.isEmpty();
+    }
+
+    private boolean catchUp(Mode mode, Predicate<Range> needed) {
+        List<Range> ranges = skipped.firstPage(needed.and(range -> isWanted(range, mode)), front, pageSizer.records());
         long last = ranges.stream().mapToLong(Range::last).max().orElse(0);
         return !ranges.isEmpty() && readAgain(ranges, last, mode);
     }
@@ -236,7 +263,12 @@ final class WindowReader {
         if (entity == null) {
             return mode != Mode.QUIET_TENANTS || window.firstAttempts(range.tenant()) == 0;
         }
-        return window.unsettled(entity) == 0 && window.redelivered(entity) == 0 && retryTracker.attempts(entity) == 0;
+        return window.unsettled(entity) == 0 && !isFailing(range);
+    }
+
+    private boolean isFailing(Range range) {
+        Long entity = range.entityNo();
+        return entity != null && (window.redelivered(entity) > 0 || retryTracker.attempts(entity) > 0);
     }
 
     /** Reads a page from the start of the first range, up to a position. Returns whether anything has changed. */

@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * <p>With one thread, a call spans entities. With several, a call has one entity, and one event unless the handler takes
  * batches.
  *
+ * <p>An <em>ordered</em> child gets a tenant's events in log order, and only a failing entity falls behind. Its retry waits
+ * for the earlier events that were rolled back with it.
+ *
  * <p>A thread {@linkplain #take takes} a call and {@linkplain #complete completes} it. If some of its events are not
  * settled then, their entities stay blocked until the worker has dealt with the failure and {@linkplain #release
  * releases} the call. Thread-safe, and never blocks.
@@ -42,19 +45,14 @@ public final class Dispatcher {
     private static final int MIN_TRAILING_RUN = 64;
 
     /**
-     * After this many of the oldest entities have failed in a row, they may all belong to one dead endpoint. Every second
-     * call then takes a {@linkplain #samplePosition sample}.
-     */
-    private static final int FAILURES_BEFORE_SAMPLING = 8;
-
-    /**
      * How the child is called.
      *
      * @param oneTenant whether a call must have a single tenant
      * @param rollsBack whether a failure undoes the call's earlier events
      * @param oneEvent whether a call must have a single event
+     * @param ordered whether each tenant's events keep their order across entities
      */
-    public record Target(int threads, boolean oneTenant, boolean rollsBack, boolean oneEvent) {
+    public record Target(int threads, boolean oneTenant, boolean rollsBack, boolean oneEvent, boolean ordered) {
 
         /** Returns whether calls run beside each other and the worker's steps. Each then has a single entity. */
         public boolean isConcurrent() {
@@ -66,6 +64,7 @@ public final class Dispatcher {
     private final Target target;
     private final CallSizePolicy sizer;
     private final CallBudget budget;
+    private final SamplingPolicy sampling;
     private final RetryTracker retryTracker;
     private final Platform platform;
     private final BooleanSupplier isolated;
@@ -74,7 +73,6 @@ public final class Dispatcher {
 
     private final AtomicBoolean wantsSample = new AtomicBoolean();
     private int running;
-    private int oldestFailures;
     private int permits = Integer.MAX_VALUE;
     private long seenSuccesses;
     private int pausing;
@@ -104,6 +102,7 @@ public final class Dispatcher {
         this.target = target;
         this.sizer = sizer;
         this.budget = budget;
+        this.sampling = new SamplingPolicy(target, budget);
         this.retryTracker = retryTracker;
         this.platform = platform;
         this.isolated = isolated;
@@ -156,16 +155,30 @@ public final class Dispatcher {
         if (window.retries.stream().anyMatch(EntityQueue::isRequested)) {
             budget.skipRetryPause();
         }
-        boolean hasFirst = window.ready.entities() > 0;
+        boolean hasFirst = window.ready.tenants() > 0;
         boolean yields = retryShare.isUsedUp(permits != Integer.MAX_VALUE, poolLimited, now)
                 && budget.next(hasFirst, false, now) == Turn.FIRST_ATTEMPT;
-        return isBlocked() ? Turn.WAIT : budget.next(hasFirst, !yields && !window.retries.isEmpty(), now);
+        return isBlocked() ? Turn.WAIT : budget.next(hasFirst, !yields && hasRetry(), now);
+    }
+
+    private boolean hasRetry() {
+        return window.retries.stream().anyMatch(this::isInOrder);
+    }
+
+    private boolean isInOrder(EntityQueue entity) {
+        return !keepsOrder() || !window.overtakes(entity);
+    }
+
+    /** Returns whether the next call must have its tenant's oldest events, apart from those of failing entities. */
+    public boolean keepsOrder() {
+        return target.ordered() && !sampling.isActive();
     }
 
     /** Parked entities take turns with the others, which hold the cursor back. */
     private void takeRetries(Call call, int limit, int entities) {
         parkedFirst = !parkedFirst;
         List<EntityQueue> ready = new ArrayList<>(window.retries);
+        ready.removeIf(entity -> !isInOrder(entity));
         ready.sort(Comparator.comparing((EntityQueue entity) -> (entity.redeliveredVersion > 0) != parkedFirst)
                 .thenComparing(entity -> !entity.isRequested()));
         for (EntityQueue entity : ready) {
@@ -181,7 +194,7 @@ public final class Dispatcher {
     }
 
     private Call.Kind kindOfFirstAttempt() {
-        sampledLast = oldestFailures >= FAILURES_BEFORE_SAMPLING && !sampledLast;
+        sampledLast = sampling.isActive() && !sampledLast;
         wantsSample.compareAndSet(false, sampledLast);
         return sampledLast ? Call.Kind.SAMPLE : Call.Kind.OLDEST;
     }
@@ -227,7 +240,7 @@ public final class Dispatcher {
         int before = call.slots.size();
         boolean fits = true;
         while (fits) {
-            fits = takeNext(call, entity, limit);
+            fits = takeNext(call, entity, limit) && isInOrder(entity);
         }
         return call.slots.size() > before;
     }
@@ -293,9 +306,8 @@ public final class Dispatcher {
                 seenSuccesses = retryTracker.health().successes();
             }
             evidence = failure == null && succeeded ? Evidence.SUCCESS : evidence;
-            if (call.kind == Call.Kind.OLDEST) {
-                oldestFailures = succeeded ? 0 : oldestFailures + (evidence == Evidence.FAILURE ? 1 : 0);
-            }
+            boolean othersWait = window.ready.entities() > 0 || call.entities.size() > 1;
+            sampling.ended(call, succeeded, evidence == Evidence.FAILURE, othersWait, now);
             Turn turn = call.isRetry() ? Turn.RETRY : Turn.FIRST_ATTEMPT;
             budget.ended(turn, call.entities.size(), evidence, window.ready.entities() > 0, call.begun, now);
             retryShare.ended(call, poolLimited, now);
@@ -364,9 +376,6 @@ public final class Dispatcher {
         }
         if (index > 0) {
             slot.needs = Slot.Needs.OWN_CALL;
-            if (isFirst) {
-                window.entityOf(slot).turn = Turn.RETRY;
-            }
         }
         return null;
     }
@@ -442,7 +451,7 @@ public final class Dispatcher {
             }
             return isBlocked()
                     ? Long.MAX_VALUE
-                    : Math.max(1, budget.nextTurnIn(window.ready.entities() > 0, !window.retries.isEmpty(), now));
+                    : Math.max(1, budget.nextTurnIn(window.ready.tenants() > 0, hasRetry(), now));
         }
     }
 

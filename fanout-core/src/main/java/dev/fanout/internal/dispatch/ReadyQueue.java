@@ -3,10 +3,12 @@ package dev.fanout.internal.dispatch;
 
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +27,7 @@ final class ReadyQueue {
             new TreeSet<>((a, b) -> a.turn == b.turn ? Long.compare(b.no, a.no) : Long.compare(a.turn, b.turn));
 
     private final Map<String, Tenant> tenants = new HashMap<>();
+    private Map<String, Long> limits = Map.of();
     private long clock;
     private long created;
     private int entities;
@@ -60,18 +63,15 @@ final class ReadyQueue {
         return entities;
     }
 
-    /** Returns the number of tenants that have a ready entity. */
+    /** Returns the number of tenants that have a ready entity before their limit. */
     int tenants() {
         return turns.size();
     }
 
     void add(EntityQueue entity) {
         Tenant tenant = tenantOf(entity);
-        if (tenant.ready.isEmpty()) {
-            tenant.turn = Math.max(tenant.turn, clock + 1);
-            turns.add(tenant);
-        }
         tenant.ready.add(entity);
+        schedule(tenant);
         entities++;
     }
 
@@ -79,16 +79,56 @@ final class ReadyQueue {
         Tenant tenant = tenantOf(entity);
         tenant.ready.remove(entity);
         entities--;
-        if (tenant.ready.isEmpty()) {
+        schedule(tenant);
+    }
+
+    private void schedule(Tenant tenant) {
+        if (!mayRun(tenant)) {
             turns.remove(tenant);
+        } else if (!turns.contains(tenant)) {
+            tenant.turn = Math.max(tenant.turn, clock + 1);
+            turns.add(tenant);
         }
+    }
+
+    private boolean mayRun(Tenant tenant) {
+        return !tenant.ready.isEmpty()
+                && (limits.isEmpty() || tenant.ready.first().rank < limit(tenant.ready.first().tenant));
+    }
+
+    private long limit(String tenant) {
+        return limits.getOrDefault(tenant, Long.MAX_VALUE);
+    }
+
+    /** Sets the position from which each named tenant's events must wait, and returns the tenants that this stops. */
+    Set<String> limit(Map<String, Long> positions) {
+        Set<String> changed = new HashSet<>(limits.keySet());
+        changed.addAll(positions.keySet());
+        limits = positions;
+        Set<String> stopped = new HashSet<>();
+        for (String name : changed) {
+            Tenant tenant = tenants.get(name);
+            if (tenant != null && !tenant.ready.isEmpty()) {
+                schedule(tenant);
+                if (!mayRun(tenant)) {
+                    stopped.add(name);
+                }
+            }
+        }
+        return stopped;
+    }
+
+    /** Returns whether an event of a tenant waits for its first attempt before a position. */
+    boolean hasBefore(String name, long position) {
+        EntityQueue next = next(name);
+        return (next == null ? limit(name) : next.rank) < position;
     }
 
     /** Returns the next entity of the named tenant, or else of the tenant whose turn it is; null if there is none. */
     @Nullable
     EntityQueue next(@Nullable String name) {
         Tenant tenant = name != null ? tenants.get(name) : turns.isEmpty() ? null : turns.first();
-        return tenant == null || tenant.ready.isEmpty() ? null : tenant.ready.first();
+        return tenant == null || !mayRun(tenant) ? null : tenant.ready.first();
     }
 
     /** Returns the n-th sample of the entities. The queue must not be empty. */

@@ -96,6 +96,13 @@ public final class SkippedRecords {
         return page;
     }
 
+    /** Returns where the first wanted range of each tenant starts. */
+    public Map<String, Long> firstByTenant(Predicate<Range> wanted) {
+        Map<String, Long> first = new HashMap<>();
+        byFirst.forEach(range -> first.computeIfAbsent(range.tenant, any -> wanted.test(range) ? range.first : null));
+        return first;
+    }
+
     /** Returns the last wanted range that starts before {@code end}, or null. */
     public @Nullable Range last(Predicate<Range> wanted, long end) {
         return byFirst.descendingSet().stream()

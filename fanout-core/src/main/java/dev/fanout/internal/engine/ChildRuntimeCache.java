@@ -3,6 +3,7 @@ package dev.fanout.internal.engine;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.FanoutListener.WakeSource;
+import dev.fanout.StreamSpec;
 import dev.fanout.internal.append.AppendRoutingTable;
 import dev.fanout.internal.cluster.FilterRollout;
 import dev.fanout.internal.cluster.Resource;
@@ -118,7 +119,17 @@ final class ChildRuntimeCache<T> {
                 DeliveryInterceptorDecorator.child(engineConfig.fanoutInterceptorChain(), generationSpec, true),
                 engineConfig.deliveryContext(spec.name()),
                 engineConfig.periodicWork().getOrDefault(spec.name(), PeriodicWork.NONE),
-                isSerial(spec));
+                isSerial(spec),
+                isOrdered(child));
+    }
+
+    private boolean isOrdered(Resource.PartitionResource<T> child) {
+        boolean byTenant = layout.get().stream(child.attachment().stream())
+                .filter(stream -> stream.partitioner() == StreamSpec.Partitioner.TENANT)
+                .isPresent();
+        return child.spec().concurrency() == 1
+                && !child.spec().isLatestOnly()
+                && (byTenant || child.reading().size() == 1);
     }
 
     /** A child that is attached later under the same name has another projection. */

@@ -156,6 +156,17 @@ public final class CallBudget {
         retries.close();
     }
 
+    /** Takes failures off the back-off, once per run, so that samples that start late have the calls without a pause. */
+    public void discount(int failures) {
+        firstAttempts.failures -= firstAttempts.shortened ? 0 : Math.min(failures, firstAttempts.failures);
+        firstAttempts.shortened = true;
+    }
+
+    /** Lets first attempts pass a long run of failures without a pause, because an event beyond it has succeeded. */
+    public void ruleOutOutage() {
+        firstAttempts.free = MAX_FREE_FAILURES;
+    }
+
     /** Lets the next retry start without a pause, because an operator has requested it. */
     public void skipRetryPause() {
         retries.paused = false;
@@ -176,6 +187,7 @@ public final class CallBudget {
         private long startedAt;
         private boolean paused;
         private boolean mayBePoison;
+        private boolean shortened;
 
         long remaining(long now) {
             if (!paused || failures <= free) {
@@ -190,6 +202,7 @@ public final class CallBudget {
         void close() {
             free = Math.max(Math.max(FREE_FAILURES, free - 1), 2 * Math.min(failures, MAX_FREE_FAILURES / 2));
             failures = 0;
+            shortened = false;
         }
     }
 }

@@ -70,7 +70,8 @@ final class CursorWorkerFixture implements LeaseGuard, RetryScheduler {
                                 spec,
                                 null,
                                 PeriodicWork.NONE,
-                                false),
+                                false,
+                                true),
                         new CursorContext(
                                 memoryBudget,
                                 settings,

@@ -47,7 +47,7 @@ final class DispatchFixture {
         window = new Window(memory, threads, latestOnly);
         dispatcher = new Dispatcher(
                 window,
-                new Dispatcher.Target(threads, false, transactional, false),
+                new Dispatcher.Target(threads, false, transactional, false, threads == 1 && !latestOnly),
                 new CallSizePolicy(memory, true, now),
                 new CallBudget(threads, settings, now),
                 new RetryTracker(new ChildHealth(), settings, backoff, FailurePolicy.of(null, settings)),

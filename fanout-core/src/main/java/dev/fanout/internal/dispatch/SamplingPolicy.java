@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.dispatch;
+
+import dev.fanout.internal.failure.CallBudget;
+import java.time.Duration;
+
+/**
+ * Decides when every second call takes a sample from further on in the log. Oldest entities that all fail may share one dead
+ * endpoint, and the back-off would need hours to pass thousands of them. A sample breaks the order across entities, so an ordered
+ * child takes samples only when the failures have held other events up for five seconds. The dispatcher's lock guards the changes.
+ */
+final class SamplingPolicy {
+
+    private static final int FAILURES_IN_A_ROW = 8;
+    private static final long ORDERED_DELAY_NANOS = Duration.ofSeconds(5).toNanos();
+
+    private final Dispatcher.Target target;
+    private final CallBudget budget;
+    private int failures;
+
+    /** The last of those failures, during which other events have waited without a break. */
+    private int blockingFailures;
+
+    private long blockingSince;
+    private volatile boolean active;
+
+    SamplingPolicy(Dispatcher.Target target, CallBudget budget) {
+        this.target = target;
+        this.budget = budget;
+    }
+
+    boolean isActive() {
+        return active;
+    }
+
+    /** Records the end of a call. It has neither {@code succeeded} nor {@code failed} if it says nothing about the target. */
+    void ended(Call call, boolean succeeded, boolean failed, boolean othersWait, long now) {
+        boolean isOldest = call.kind == Call.Kind.OLDEST;
+        if (isOldest) {
+            failures = succeeded ? 0 : failures + (failed ? 1 : 0);
+        }
+        if (!target.ordered()) {
+            active = failures >= FAILURES_IN_A_ROW;
+            return;
+        }
+        if (succeeded && call.kind == Call.Kind.SAMPLE) {
+            budget.ruleOutOutage();
+        }
+        // After a success the back-off has ended, and a read model needs its order more than further samples.
+        if (!othersWait || (succeeded && (isOldest || target.rollsBack()))) {
+            blockingFailures = 0;
+            active = false;
+        } else if (isOldest && failed) {
+            blockingSince = blockingFailures++ == 0 ? call.begun : blockingSince;
+            active = failures >= FAILURES_IN_A_ROW && now - blockingSince >= ORDERED_DELAY_NANOS;
+            if (active) {
+                budget.discount(Math.max(0, blockingFailures - FAILURES_IN_A_ROW));
+            }
+        }
+    }
+}
