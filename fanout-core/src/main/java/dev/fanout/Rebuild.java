@@ -16,8 +16,8 @@ import java.util.Optional;
  * @param applied the number of events applied to the derived store; may omit those of a page that a failure interrupted
  * @param parked the number of currently parked entities; {@link Children#parked(String)} lists them
  * @param cause the failure of the longest-parked entity, the reason why emptying the store is being retried, the reason
- *     why a blue/green rebuild does not switch, the difference that a drill found, or what a finished rebuild
- *     may lack because of pruning
+ *     why a blue/green rebuild does not switch, the difference that a drill found, what a finished rebuild
+ *     may lack because of pruning, or that it was unordered although the child receives events in append order
  * @param elapsed the time since the start
  * @param ended the end time, by the database's clock; empty while the rebuild runs
  */
@@ -47,7 +47,7 @@ public record Rebuild(
     public enum State {
         /** Running deliveries finish, and the store is emptied. */
         EMPTYING,
-        /** The store is backfilled from the history, entity by entity in version order. */
+        /** The store is backfilled from the history. */
         FILLING,
         /** The new generation is compared with the active one, entity by entity. */
         COMPARING,

@@ -256,9 +256,9 @@ public interface History {
     }
 
     /**
-     * Reads the events of entities in one statement, which sees a prefix of each entity's versions. MUST NOT page by
-     * insertion order: that would skip an event whose transaction commits late, and the gate would then reject its
-     * version.
+     * Reads the events of entities in one statement, which sees a prefix of each entity's versions. This method MUST NOT
+     * page by insertion order: its caller may admit an event that committed after the rebuild began, and the gate would
+     * then reject an earlier version that a page had missed.
      *
      * @param entities the entity numbers, ascending
      * @param after the version of the first entity to start after; 0 for all its events

@@ -2,14 +2,17 @@
 package dev.fanout.internal.rebuild;
 
 import dev.fanout.spi.Cursors;
+import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.History;
 import dev.fanout.spi.History.Ahead;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.StreamPartition;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Identifies the events in the history that the child had not received when the rebuild began. The backfill leaves
@@ -19,6 +22,8 @@ import java.util.Map;
  * then move meanwhile but cannot escape the scan. Events that a parent has parked are also in transit.
  * <p>An event in transit is not necessarily new, because an upstream child may have been reattached from the beginning.
  * The child's gates are therefore checked too, and events that have passed them belong to the backfill.
+ * <p>A replay in append order MUST NOT admit events by those gates. It would deliver an event that had passed a failing one
+ * before that one. Beside a serving generation, it could also admit a version after it has missed the previous one.
  */
 final class BackfillCutoff {
 
@@ -32,6 +37,10 @@ final class BackfillCutoff {
     private final Map<StreamPartition, Long> seen = new HashMap<>();
     private final Map<Long, Long> versions = new HashMap<>();
     private final Map<Long, Long> received = new HashMap<>();
+    private final Set<Long> parkedUpstream = new HashSet<>();
+
+    /** The lowest versions ahead of each upstream child's cursors, by attachment number and entity. */
+    private final Map<Integer, Map<Long, Long>> aheadOfParents = new HashMap<>();
 
     /**
      * An upstream child on the delivery path.
@@ -63,6 +72,7 @@ final class BackfillCutoff {
     /** Restarts from the position of the child's cursor. */
     void begin(long position) {
         versions.clear();
+        aheadOfParents.clear();
         seen.clear();
         seen.put(partition, position);
     }
@@ -73,22 +83,60 @@ final class BackfillCutoff {
      */
     void scan(List<Long> entities) {
         versions.keySet().removeIf(entity -> entity < entities.get(0));
-        for (UpstreamChild parent : upstream) {
-            add(history.unpublished(parent.attachment().stream()));
-            for (StreamPartition at : parent.partitions()) {
-                long cursor =
-                        cursors.cursor(parent.attachment(), at.partition()).position();
-                read(at, Math.max(cursor, seen.getOrDefault(at, 0L)));
-            }
-            cursors.gates(parent.attachment(), entities).forEach((entity, gate) -> {
-                if (gate.parked()) {
-                    add(Map.of(entity, gate.version() + 1));
-                }
-            });
-        }
-        add(history.unpublished(partition.stream()));
-        read(partition, seen.getOrDefault(partition, 0L));
+        aheadOfParents.values().forEach(ahead -> ahead.keySet().removeIf(entity -> entity < entities.get(0)));
+        findInTransit(entities);
         readGates(entities.stream().filter(versions::containsKey).toList());
+    }
+
+    /** Scans for events newly in transit, for a page whose entities may recur. */
+    void scanInAppendOrder(List<LogRecord> page) {
+        findInTransit(upstream.isEmpty() ? List.of() : entitiesOf(page));
+    }
+
+    /** Returns whether the child has received an event that is in transit and older than an upstream attachment. */
+    boolean hasRepeats(List<LogRecord> page) {
+        List<LogRecord> inTransit = page.stream().filter(this::isInTransit).toList();
+        if (upstream.isEmpty() || inTransit.isEmpty()) {
+            return false;
+        }
+        readGates(entitiesOf(inTransit));
+        return upstream.stream()
+                .flatMap(parent -> history.beginning(parent.attachment().child()).stream())
+                .anyMatch(attached -> inTransit.stream()
+                        .anyMatch(record ->
+                                !has(record) && !record.event().occurredAt().isAfter(attached.at())));
+    }
+
+    private static List<Long> entitiesOf(List<LogRecord> page) {
+        return page.stream().map(LogRecord::entityNo).distinct().toList();
+    }
+
+    private void findInTransit(List<Long> entities) {
+        parkedUpstream.clear();
+        upstream.forEach(parent -> findUnforwarded(parent, entities));
+        add(history.unpublished(partition.stream()), versions);
+        read(partition, seen.getOrDefault(partition, 0L), versions);
+    }
+
+    /** A parent does not forward an event again that it has forwarded ahead of its cursor, so its gates count. */
+    private void findUnforwarded(UpstreamChild parent, List<Long> entities) {
+        Map<Long, Long> ahead =
+                aheadOfParents.computeIfAbsent(parent.attachment().no(), any -> new HashMap<>());
+        add(history.unpublished(parent.attachment().stream()), ahead);
+        for (StreamPartition at : parent.partitions()) {
+            long cursor = cursors.cursor(parent.attachment(), at.partition()).position();
+            read(at, Math.max(cursor, seen.getOrDefault(at, 0L)), ahead);
+        }
+        Map<Long, Gate> gates = cursors.gates(parent.attachment(), entities);
+        for (Long entity : entities) {
+            Gate gate = gates.getOrDefault(entity, Gate.OPEN);
+            if (gate.parked()) {
+                parkedUpstream.add(entity);
+                versions.merge(entity, gate.version() + 1, Math::min);
+            } else if (ahead.containsKey(entity)) {
+                versions.merge(entity, Math.max(ahead.get(entity), gate.version() + 1), Math::min);
+            }
+        }
     }
 
     /** Usually nothing is in transit, and no query is needed. */
@@ -101,27 +149,35 @@ final class BackfillCutoff {
         }
     }
 
-    private void read(StreamPartition at, long from) {
+    private void read(StreamPartition at, long from, Map<Long, Long> lowest) {
         long next = from;
         Ahead ahead = history.ahead(at, next, RECORDS);
         while (ahead.next() > next) {
-            add(ahead.versions());
+            add(ahead.versions(), lowest);
             next = ahead.next();
             ahead = history.ahead(at, next, RECORDS);
         }
         seen.put(at, next);
     }
 
-    private void add(Map<Long, Long> more) {
-        more.forEach((entity, version) -> versions.merge(entity, version, Math::min));
+    private static void add(Map<Long, Long> more, Map<Long, Long> lowest) {
+        more.forEach((entity, version) -> lowest.merge(entity, version, Math::min));
     }
 
     /**
      * Returns whether a record is left to the cursor. If so, the entity's later records are too, until the next scan.
      */
     boolean has(LogRecord record) {
-        long entity = record.entityNo();
-        long version = record.event().version();
-        return version >= versions.getOrDefault(entity, Long.MAX_VALUE) && version > received.getOrDefault(entity, 0L);
+        return isInTransit(record) && record.event().version() > received.getOrDefault(record.entityNo(), 0L);
+    }
+
+    /** Returns whether the cursor has yet to reach a record, whether or not the child has received it. */
+    boolean isInTransit(LogRecord record) {
+        return record.event().version() >= versions.getOrDefault(record.entityNo(), Long.MAX_VALUE);
+    }
+
+    /** Returns whether an upstream child had parked the record's entity at the last scan. */
+    boolean isParkedUpstream(LogRecord record) {
+        return parkedUpstream.contains(record.entityNo());
     }
 }

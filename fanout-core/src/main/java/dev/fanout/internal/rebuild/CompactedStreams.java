@@ -31,12 +31,17 @@ public record CompactedStreams(Map<Integer, Instant> cutoffs, Map<Integer, Histo
 
     /** Returns the time before which a child's history lacks events that its policy promises to keep. */
     public Optional<Instant> missingBefore(Layout layout, Attachment child) {
+        return keepsOnlyLatest(layout, child)
+                ? Optional.empty()
+                : Optional.ofNullable(cutoffs.get(UpstreamChain.rootStream(layout, child)));
+    }
+
+    /** Returns whether the policy {@code latest} covers a child. */
+    boolean keepsOnlyLatest(Layout layout, Attachment child) {
         HistoryPolicy policy = HistoryPolicy.all();
         for (Attachment parent : UpstreamChain.upstream(layout, child)) {
             policy = policies.getOrDefault(parent.stream(), policy);
         }
-        return policies.getOrDefault(child.stream(), policy).equals(HistoryPolicy.latest())
-                ? Optional.empty()
-                : Optional.ofNullable(cutoffs.get(UpstreamChain.rootStream(layout, child)));
+        return policies.getOrDefault(child.stream(), policy).equals(HistoryPolicy.latest());
     }
 }

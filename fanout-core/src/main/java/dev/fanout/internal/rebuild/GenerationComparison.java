@@ -4,6 +4,7 @@ package dev.fanout.internal.rebuild;
 import dev.fanout.EntityRef;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Cursors;
+import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.History;
 import dev.fanout.spi.History.Numbered;
 import dev.fanout.spi.Layout.Attachment;
@@ -27,12 +28,15 @@ import java.util.stream.IntStream;
  * <p>An entity that differs is checked up to 10 more times. It counts only if none of its events is in transit to
  * either generation; otherwise the result is inconclusive and the entity is omitted. An entity that the serving child
  * has parked is known to be behind, and does not count either.
+ * <p>A child that replays in append order may join entities, so an event can change any entity of its tenant. The checks
+ * wait for the drill's generation to catch up. If it cannot, as behind a failing event, they omit the affected tenants.
  */
 public final class GenerationComparison {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(GenerationComparison.class);
     private static final int PAGE = 500;
     private static final int MAX_RECHECKS = 10;
+    private static final int MAX_WAITS = 500;
     private static final int MAX_LISTED = 20;
     private static final int BYTES = 1 << 20;
 
@@ -43,6 +47,11 @@ public final class GenerationComparison {
     private final Attachment shadow;
     private final int partitions;
     private final long lastEntity;
+    private final Replay replay;
+
+    /** The positions of the serving cursors when the comparison began. */
+    private final long[] began;
+
     private final GenerationReader generationReader;
 
     private final List<Numbered> suspects = new ArrayList<>();
@@ -50,6 +59,15 @@ public final class GenerationComparison {
     private long next;
     private long compared;
     private int rechecks;
+    private int waits;
+
+    /** How the drill's generation was filled. */
+    public enum Replay {
+        BY_ENTITY,
+        IN_APPEND_ORDER,
+        /** By entity, although the child may rely on the append order. A difference then proves nothing. */
+        UNORDERED
+    }
 
     /** Reads entities from a generation. */
     @FunctionalInterface
@@ -75,6 +93,7 @@ public final class GenerationComparison {
             int partitions,
             long older,
             long lastEntity,
+            Replay replay,
             GenerationReader generationReader) {
         this.history = store.history();
         this.log = store.log();
@@ -84,6 +103,10 @@ public final class GenerationComparison {
         this.shadow = shadow;
         this.next = older + 1;
         this.lastEntity = lastEntity;
+        this.replay = replay;
+        this.began = IntStream.range(0, partitions)
+                .mapToLong(at -> position(serving, at))
+                .toArray();
         this.generationReader = generationReader;
     }
 
@@ -100,6 +123,12 @@ public final class GenerationComparison {
             next = page.size() < PAGE
                     ? lastEntity + 1
                     : page.get(page.size() - 1).no() + 1;
+            return false;
+        }
+        if (replay == Replay.IN_APPEND_ORDER
+                && !suspects.isEmpty()
+                && waits++ < MAX_WAITS
+                && IntStream.range(0, partitions).anyMatch(at -> position(shadow, at) < began[at])) {
             return false;
         }
         for (Numbered one : List.copyOf(suspects)) {
@@ -119,9 +148,7 @@ public final class GenerationComparison {
      */
     private void decide() throws Exception {
         long[] from = IntStream.range(0, partitions)
-                .mapToLong(at -> Math.min(
-                        cursors.cursor(serving, at).position(),
-                        cursors.cursor(shadow, at).position()))
+                .mapToLong(at -> Math.min(position(serving, at), position(shadow, at)))
                 .toArray();
         Map<Long, EntityRef> unequal = new LinkedHashMap<>();
         for (Numbered one : suspects) {
@@ -131,7 +158,7 @@ public final class GenerationComparison {
         }
         int all = unequal.size();
         for (int at = 0; at < partitions; at++) {
-            removeMoving(unequal.keySet(), new StreamPartition(serving.stream(), at), from[at]);
+            removeMoving(unequal, new StreamPartition(serving.stream(), at), from[at]);
         }
         if (all > unequal.size()) {
             LOG.warn(
@@ -145,14 +172,35 @@ public final class GenerationComparison {
         suspects.clear();
     }
 
-    private void removeMoving(Set<Long> entities, StreamPartition partition, long from) {
+    private void removeMoving(Map<Long, EntityRef> entities, StreamPartition partition, long from) {
         List<LogRecord> due =
                 log.read(partition, from, PAGE, BYTES, serving.delay()).records();
         while (!due.isEmpty() && !entities.isEmpty()) {
             due.forEach(record -> entities.remove(record.entityNo()));
+            if (replay == Replay.IN_APPEND_ORDER) {
+                Set<String> tenants = tenantsWithApplied(due);
+                int at = partition.partition();
+                if (from < began[at] || position(serving, at) == began[at]) {
+                    entities.values().removeIf(entity -> tenants.contains(entity.tenant()));
+                }
+            }
             long position = due.get(due.size() - 1).position() + 1;
             due = log.read(partition, position, PAGE, BYTES, serving.delay()).records();
         }
+    }
+
+    private Set<String> tenantsWithApplied(List<LogRecord> records) {
+        Map<Long, Gate> gates = cursors.gates(
+                serving, records.stream().map(LogRecord::entityNo).distinct().toList());
+        return records.stream()
+                .filter(record -> record.event().version()
+                        <= gates.getOrDefault(record.entityNo(), Gate.OPEN).version())
+                .map(record -> record.event().entity().tenant())
+                .collect(Collectors.toSet());
+    }
+
+    private long position(Attachment attachment, int partition) {
+        return cursors.cursor(attachment, partition).position();
     }
 
     private boolean isSame(EntityRef entity) throws Exception {
@@ -168,6 +216,14 @@ public final class GenerationComparison {
         }
         String names =
                 differing.stream().limit(MAX_LISTED).map(EntityRef::toString).collect(Collectors.joining(", "));
+        if (replay == Replay.UNORDERED) {
+            LOG.warn(
+                    "the drill of child={} was unordered, and ignores {} entities that differ: {}",
+                    serving.child(),
+                    differing.size(),
+                    names);
+            return Optional.empty();
+        }
         return Optional.of(String.format(
                 Locale.ROOT,
                 "%,d of %,d entities differ from their history: %s%s",

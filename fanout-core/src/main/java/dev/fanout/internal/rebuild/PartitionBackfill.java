@@ -18,17 +18,20 @@ import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.History;
 import dev.fanout.spi.History.Place;
 import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Layout.PartitionSet;
 import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Log;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.ErasureEvidence;
+import dev.fanout.spi.internal.OrderedHistory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Backfills one partition of a child by running an ordinary cursor over the history. Failing events, outages and lost
@@ -65,6 +68,7 @@ public final class PartitionBackfill<T> {
      * @param serving the attachment of the serving generation, which differs from {@code attachment} when rebuilding
      *     beside it
      * @param stream the stream that events must have been appended to
+     * @param set the current partitions of the child's stream
      * @param own selects the partition's entities
      * @param upstream the upstream children from the root down, each with the partitions that it reads
      */
@@ -75,16 +79,19 @@ public final class PartitionBackfill<T> {
             StreamPartition partition,
             Rebuilding rebuild,
             int stream,
+            PartitionSet set,
             Predicate<EntityRef> own,
             List<BackfillCutoff.UpstreamChild> upstream) {}
 
     /**
      * Creates a backfill.
      *
+     * @param ordered null to replay entity by entity
      * @param childRuntime the child's runtime, with all filters on the delivery path
      */
     PartitionBackfill(
             BackfillTarget backfillTarget,
+            @Nullable OrderedHistory ordered,
             Store<T> store,
             ChildRuntime<T> childRuntime,
             CursorContext cursorContext,
@@ -102,13 +109,7 @@ public final class PartitionBackfill<T> {
         this.compactionCheck =
                 new CompactionCheck(store, backfillTarget, childRuntime.childFilter(), childRuntime.upcasters());
         this.reader = new ResumableHistoryLogAdapter(
-                history,
-                rebuild,
-                partition,
-                backfillTarget.stream(),
-                backfillTarget.own(),
-                backfillCutoff(backfillTarget, store),
-                compactionCheck);
+                history, ordered, backfillTarget, backfillCutoff(backfillTarget, store), compactionCheck);
         this.cursors = new BackfillCheckpointAdapter<>(store.cursors(), reader, compactionCheck);
         this.logCache = new LogCache(cursorContext.settings());
         this.worker = new PartitionDelivery<>(
@@ -174,10 +175,10 @@ public final class PartitionBackfill<T> {
         // The cached end of the log does not apply here: a page may be empty for this child although more follow.
         logCache.clear();
         NextStep nextStep = worker.step();
-        reader.settled(worker.position(), cursors::takeApplied);
+        boolean settled = reader.settled(worker.position(), cursors::takeApplied);
         Optional<Place> place = reader.unstored();
         if (place.isEmpty()) {
-            return nextStep;
+            return settled ? NextStep.NOW : nextStep;
         }
         try {
             history.move(lease, rebuild, partition, cursors.lastCheckpoint(), place.get());

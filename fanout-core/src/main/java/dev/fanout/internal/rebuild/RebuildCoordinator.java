@@ -15,6 +15,7 @@ import dev.fanout.spi.History;
 import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.internal.OrderedHistory;
 import dev.fanout.spi.internal.RebuildProblems;
 import java.time.Duration;
 import java.util.Optional;
@@ -303,7 +304,8 @@ public final class RebuildCoordinator implements Worker {
         listener.rebuilding(end);
         if (end.parked() > 0) {
             LOG.warn("rebuilt {}: fix the parked entities and requeue them", end);
-        } else if (end.cause().isPresent() && end.form() != Rebuild.Form.DRILL) {
+        } else if (end.cause().isPresent()
+                && (end.form() != Rebuild.Form.DRILL || OrderedHistory.isInconclusiveDrill(end))) {
             LOG.warn("rebuilt {}", end);
         } else if (end.cause().isPresent()) {
             LOG.warn("the drill of {} found a difference: rebuild it", end);

@@ -3,53 +3,43 @@ package dev.fanout.internal.rebuild;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.internal.rebuild.PageSource.BackfillPage;
+import dev.fanout.internal.rebuild.PageSource.Then;
+import dev.fanout.internal.rebuild.PartitionBackfill.BackfillTarget;
 import dev.fanout.spi.History;
-import dev.fanout.spi.History.Numbered;
-import dev.fanout.spi.History.Page;
 import dev.fanout.spi.History.Place;
 import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Log;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.ErasureEvidence;
+import dev.fanout.spi.internal.OrderedHistory;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Presents the history of one partition's entities as a log, ordered by entity number and then by version. An ordinary
+ * Presents the history of one partition's entities as a log, in the order of a {@link PageSource}. An ordinary
  * cursor, with all its failure handling, can then run the backfill.
  * <p>Positions are local: they are assigned as pages are read, and never reused. One page stays in memory until all its
- * records are settled; only then is the progress stored and the next page read. A crash repeats at most one page, and
- * the gates drop the duplicates.
- * <p>Only the partitioner can assign entities to partitions, so the reader loads all entity names and skips those of
- * other partitions. It then reads events for enough entities to fill a page.
+ * records are settled; only then is the progress stored and the next page read. A crash repeats the pages since the last
+ * checkpoint, and the gates drop the duplicates.
  */
 final class ResumableHistoryLogAdapter implements Log {
-
-    /** Entity names per query. */
-    private static final int NAMES_PER_QUERY = 8_192;
-
-    private static final long ALL = Long.MAX_VALUE;
 
     private final History history;
     private final Rebuilding rebuild;
     private final int partition;
-    private final int stream;
-    private final Predicate<EntityRef> own;
+    private final BackfillTarget target;
+    private final @Nullable OrderedHistory ordered;
     private final BackfillCutoff backfillCutoff;
     private final CompactionCheck compactionCheck;
 
-    /** The entities with unread events. The first may be partly read. */
-    private final Deque<Numbered> entities = new ArrayDeque<>();
-
+    private @Nullable PageSource source;
     private Place place = Place.START;
 
     /**
@@ -58,32 +48,27 @@ final class ResumableHistoryLogAdapter implements Log {
      */
     private boolean unstored;
 
-    private long namesUpTo;
-    private long after;
     private long begin;
     private List<LogRecord> page = List.of();
-    private @Nullable Place behind;
+    private @Nullable BackfillPage unsettled;
 
     /**
      * Creates a reader.
      *
-     * @param stream the stream that events must have been appended to
-     * @param own selects the partition's entities
+     * @param ordered null to replay entity by entity
      * @param backfillCutoff identifies the events that are left to the child's cursor
      */
     ResumableHistoryLogAdapter(
             History history,
-            Rebuilding rebuild,
-            int partition,
-            int stream,
-            Predicate<EntityRef> own,
+            @Nullable OrderedHistory ordered,
+            BackfillTarget target,
             BackfillCutoff backfillCutoff,
             CompactionCheck compactionCheck) {
         this.history = history;
-        this.rebuild = rebuild;
-        this.partition = partition;
-        this.stream = stream;
-        this.own = own;
+        this.ordered = ordered;
+        this.target = target;
+        this.rebuild = target.rebuild();
+        this.partition = target.partition().partition();
         this.backfillCutoff = backfillCutoff;
         this.compactionCheck = compactionCheck;
     }
@@ -94,16 +79,16 @@ final class ResumableHistoryLogAdapter implements Log {
      * @param cursor the position of the child's cursor
      */
     long restart(long cursor) {
+        if (ordered != null) {
+            ordered.expectOrder(rebuild);
+        }
         place = history.place(rebuild, partition);
         unstored = false;
         backfillCutoff.begin(cursor);
         compactionCheck.restart();
-        boolean whole = place.version() == ALL;
-        namesUpTo = whole ? place.entity() : place.entity() - 1;
-        after = whole ? 0 : place.version();
-        entities.clear();
+        source = null;
         setPage(List.of());
-        behind = null;
+        unsettled = null;
         return begin;
     }
 
@@ -147,25 +132,26 @@ final class ResumableHistoryLogAdapter implements Log {
     }
 
     /**
-     * Advances the progress if the cursor has settled the whole page.
+     * Advances the progress if the cursor has settled the whole page, and returns whether it has.
      *
      * @param applied supplies the number of events applied since its last call
      */
-    void settled(long position, LongSupplier applied) {
-        Place next = behind;
+    boolean settled(long position, LongSupplier applied) {
+        BackfillPage next = unsettled;
         if (next == null || position < begin + page.size()) {
-            return;
+            return false;
         }
         compactionCheck.onPageSettled();
         place = new Place(
-                next.step(),
+                place.step() + 1,
                 next.entity(),
                 next.version(),
                 next.examined(),
                 place.applied() + applied.getAsLong(),
-                next.through());
-        behind = null;
-        unstored = true;
+                next.then() == Then.FINISH);
+        unsettled = null;
+        unstored = next.then() != Then.CONTINUE;
+        return true;
     }
 
     @Override
@@ -185,75 +171,18 @@ final class ResumableHistoryLogAdapter implements Log {
 
     /** MUST leave the state unchanged if a read fails, because the cursor retries with a smaller batch. */
     private void next(int limit, long bytes) {
-        if (behind != null) {
+        if (unsettled != null) {
             // The last step failed before it could record the page as settled.
             compactionCheck.onPageSettled();
         }
-        if (entities.isEmpty()) {
-            readNames();
+        if (source == null || (source instanceof AppendOrderSource && place.entity() > 0)) {
+            source = ordered != null && place.entity() <= 0
+                    ? new AppendOrderSource(ordered, target, backfillCutoff, place)
+                    : new EntityOrderSource(history, target, backfillCutoff, compactionCheck, place);
         }
-        if (entities.isEmpty()) {
-            setPage(List.of());
-            behind = behind(namesUpTo, ALL, 0, namesUpTo >= rebuild.lastEntity());
-            return;
-        }
-        List<Numbered> some = enoughFor(limit);
-        List<Long> numbers = some.stream().map(Numbered::no).toList();
-        Page read = history.read(numbers, after, stream, limit, bytes);
-        backfillCutoff.scan(numbers);
-        List<LogRecord> backfilled = read.records().stream()
-                .filter(record -> !backfillCutoff.has(record))
-                .toList();
-        compactionCheck.onPage(read.records(), backfilled);
-        setPage(backfilled);
-        long last = read.more() ? read.entity() : some.get(some.size() - 1).no();
-        boolean goesOn = read.more() && !isLeftToCursor(last, read);
-        long unread = read.more() && !goesOn ? unread(some, read) : 0;
-        entities.removeIf(one -> one.no() < last || (one.no() == last && !goesOn));
-        after = goesOn ? read.version() : 0;
-        behind = behind(last, goesOn ? read.version() : ALL, read.examined() + unread, false);
-    }
-
-    /**
-     * An entity with an event left to the cursor MUST end with this page. A later scan may find less in transit, since
-     * gates advance and retention removes records. A later event would then come from the history, and the gate would
-     * drop the earlier one.
-     */
-    private boolean isLeftToCursor(long entity, Page read) {
-        return read.records().stream().anyMatch(record -> record.entityNo() == entity && backfillCutoff.has(record));
-    }
-
-    /** Returns how many events of the page's last entity follow the page. */
-    private static long unread(List<Numbered> some, Page read) {
-        return some.stream()
-                .filter(one -> one.no() == read.entity())
-                .mapToLong(one -> Math.max(0, one.version() - read.version()))
-                .sum();
-    }
-
-    private void readNames() {
-        List<Numbered> names = history.entities(namesUpTo + 1, rebuild.lastEntity(), NAMES_PER_QUERY);
-        namesUpTo = names.size() < NAMES_PER_QUERY
-                ? rebuild.lastEntity()
-                : names.get(names.size() - 1).no();
-        names.stream().filter(one -> own.test(one.entity())).forEach(entities::add);
-    }
-
-    private List<Numbered> enoughFor(int limit) {
-        List<Numbered> some = new ArrayList<>();
-        long events = -after;
-        for (Numbered one : entities) {
-            if (events >= limit) {
-                break;
-            }
-            some.add(one);
-            events += one.version();
-        }
-        return some;
-    }
-
-    private Place behind(long entity, long version, long examined, boolean through) {
-        return new Place(place.step() + 1, entity, version, place.examined() + examined, 0, through);
+        BackfillPage read = source.next(limit, bytes);
+        setPage(read.records());
+        unsettled = read;
     }
 
     /** Makes the records the current page, and assigns them the next positions. */

@@ -6,6 +6,7 @@ import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.spi.internal.OrderedHistory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -268,7 +269,10 @@ final class RebuildCommand implements Action {
                                 rebuild.elapsed()),
                         lines);
         return switch (rebuild.state()) {
-            case DONE -> rebuild.parked() > 0 || rebuild.cause().isPresent() ? Exit.WARNING : Exit.OK;
+            case DONE ->
+                rebuild.parked() > 0 || (rebuild.cause().isPresent() && !OrderedHistory.isInconclusiveDrill(rebuild))
+                        ? Exit.WARNING
+                        : Exit.OK;
             case CANCELLED -> Exit.FAILED;
             default -> wait.unfinished();
         };

@@ -34,6 +34,10 @@ final class CursorTable {
 
     private record GateKey(int attachment, long entity) {}
 
+    boolean hasGates(int attachment) {
+        return gates.keySet().stream().anyMatch(key -> key.attachment() == attachment);
+    }
+
     void attach(Layout.Attachment attachment, int partition, long position) {
         undoLog.put(cursors, new CursorKey(attachment.no(), partition), new Cursor(0, position, Counts.NONE));
     }

@@ -33,6 +33,7 @@ final class EntityTable {
 
     private final Map<EntityRef, EntityRow> rows = new HashMap<>();
     private final Map<EntityRef, NavigableMap<Long, EventRow>> events = new HashMap<>();
+    private final NavigableMap<Long, EventRow> bySeq = new TreeMap<>();
     private final Map<Long, EntityRef> names = new HashMap<>();
     private final Map<IdempotencyKey, Result.Repeated> keys = new HashMap<>();
     private final Map<EntityRef, Collection<Route>> routesWhenPruned = new HashMap<>();
@@ -116,17 +117,21 @@ final class EntityTable {
 
     /** Returns the events that follow a {@code seq}, in insertion order. */
     List<EventRow> inserted(long after, int limit) {
-        return events.values().stream()
-                .flatMap(versions -> versions.values().stream())
-                .filter(event -> event.seq() > after)
-                .sorted(Comparator.comparingLong(EventRow::seq))
-                .limit(limit)
-                .toList();
+        return bySeq.tailMap(after, false).values().stream().limit(limit).toList();
+    }
+
+    Optional<EventRow> withSeq(long seq) {
+        return Optional.ofNullable(bySeq.get(seq));
+    }
+
+    long lastSeq() {
+        return bySeq.isEmpty() ? 0 : bySeq.lastKey();
     }
 
     /** Deletes an event, and its append's idempotency key if it is that append's first event. */
     void remove(EventRow event) {
         undoLog.put(routesWhenPruned, event.entity(), routes(event.entity()));
+        undoLog.remove(bySeq, event.seq());
         undoLog.remove(events(event.entity()), event.version());
         undoLog.removeIf(keys, key -> key.entity().equals(event.entity()) && isOf(event, key));
     }
@@ -202,6 +207,7 @@ final class EntityTable {
         });
         entityWrites.keys.forEach((key, repeat) -> undoLog.put(keys, key, repeat));
         entityWrites.events.forEach(event -> undoLog.put(events(event.entity()), event.version(), event));
+        entityWrites.events.forEach(event -> undoLog.put(bySeq, event.seq(), event));
         entityWrites.events.stream()
                 .filter(event -> event.facts().deleted())
                 .forEach(event -> undoLog.put(lastTombstones, event.entity(), event.version()));

@@ -19,6 +19,7 @@ import dev.fanout.spi.Lease;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.Upstream;
 import dev.fanout.spi.internal.IncompleteRebuilds;
+import dev.fanout.spi.internal.OrderedHistory;
 import dev.fanout.testkit.memory.RebuildTable.RebuildRow;
 import java.time.Duration;
 import java.time.Instant;
@@ -247,7 +248,9 @@ final class MemoryHistory extends MemoryHistoryPolicies implements History {
                 run.total(),
                 places.stream().mapToLong(Place::applied).sum(),
                 parked.size(),
-                both.or(run::cause).or(() -> failure).or(() -> incompleteness(rebuild)),
+                OrderedHistory.cause(
+                        both.or(run::cause).or(() -> failure).or(() -> incompleteness(rebuild)),
+                        rebuild.state() == State.DONE && MemoryOrderedHistory.isUnordered(database.rebuilds, rebuild)),
                 Duration.between(run.began(), run.ended().orElse(now())),
                 run.ended());
     }

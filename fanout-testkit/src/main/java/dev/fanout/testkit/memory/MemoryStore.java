@@ -42,6 +42,7 @@ import dev.fanout.spi.internal.ItemRetries;
 import dev.fanout.spi.internal.LogHeads;
 import dev.fanout.spi.internal.LogProbes;
 import dev.fanout.spi.internal.OrderedBatches;
+import dev.fanout.spi.internal.OrderedHistory;
 import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.PendingChanges;
 import dev.fanout.spi.internal.RateLimitRecords;
@@ -123,6 +124,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         extensions.register(EventDiscards.class, new MemoryEventDiscards(database, nodeConnection));
         extensions.register(GateCommits.class, GateCommits.SUPPORTED);
         extensions.register(HistoryPolicies.class, history);
+        extensions.register(OrderedHistory.class, new MemoryOrderedHistory(database, nodeConnection, storeConfig));
         extensions.register(InstanceProbes.class, claims);
         extensions.register(SelectiveClaims.class, claims);
         extensions.register(LogHeads.class, log);

@@ -21,6 +21,7 @@ import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.OrderedHistory;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -114,7 +115,7 @@ public final class PostgresHistoryAndRebuilds extends PostgresHistoryPolicies im
                 row.getLong(4),
                 row.getLong(5),
                 row.getLong(6),
-                Optional.ofNullable(row.getString(7)),
+                OrderedHistory.cause(Optional.ofNullable(row.getString(7)), row.getBoolean(10)),
                 Duration.of(row.getLong(8), ChronoUnit.MICROS),
                 Optional.ofNullable(row.getObject(9, Long.class)).map(EventRowMapper::instant));
     }

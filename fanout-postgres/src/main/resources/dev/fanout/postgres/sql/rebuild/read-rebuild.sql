@@ -9,7 +9,8 @@ select r.form, r.state, coalesce(p.examined, 0), r.events, coalesce(p.applied, 0
                                            and m.subject = r.child || coalesce('@' || nullif(a.generation, 0), '')
                   where a.no = r.attachment and r.state = 'DONE')),
        (extract(epoch from coalesce(r.ended_at, pg_catalog.clock_timestamp()) - r.began_at) * 1000000)::bigint,
-       (extract(epoch from r.ended_at) * 1000000)::bigint
+       (extract(epoch from r.ended_at) * 1000000)::bigint,
+       r.state = 'DONE' and ${include:is-unordered}
   from ${schema}.rebuild r
  cross join lateral (select sum(h.examined)::bigint as examined, sum(h.applied)::bigint as applied
                        from (select distinct on (l.partition) l.examined, l.applied from ${schema}.rebuild_place l

@@ -3,8 +3,6 @@
 -- Returns the columns of read-log.sql (position and publication time are 0; no payload if the event was not appended to the
 --   stream), and found, the row count before the byte limit. The first event is always returned.
 -- Reads: entity by primary key, event by a range of (entity, version), for each entity · Locks: nothing
--- MUST NOT page by seq: if v1 is uncommitted when its page is read and v2 is on the next page, the gate would drop v1
--- permanently.
 -- The per-entity limit avoids reading a long history in full for every page.
 select 0::bigint as position, 0::bigint as committed_at, 0::bigint as tenant_seq,
        ${include:event-columns e.appended}, e.found

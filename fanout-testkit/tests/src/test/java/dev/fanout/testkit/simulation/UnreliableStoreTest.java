@@ -15,6 +15,7 @@ import dev.fanout.spi.internal.InstanceProbes;
 import dev.fanout.spi.internal.LogHeads;
 import dev.fanout.spi.internal.LogProbes;
 import dev.fanout.spi.internal.OrderedBatches;
+import dev.fanout.spi.internal.OrderedHistory;
 import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.RateLimitRecords;
 import dev.fanout.spi.internal.ScheduledRetries;
@@ -47,6 +48,7 @@ class UnreliableStoreTest {
                         LogHeads.class,
                         LogProbes.class,
                         OrderedBatches.class,
+                        OrderedHistory.class,
                         ParkedSelections.class,
                         RateLimitRecords.class,
                         ScheduledRetries.class,

@@ -58,6 +58,8 @@ class SupportUpgradeTest {
                 assertThat(fanout.rebuilds().await("overview", TIMEOUT, progress -> {}))
                         .map(Rebuild::state)
                         .contains(Rebuild.State.DONE);
+                assertThat(fanout.rebuilds().latest("overview").flatMap(Rebuild::cause))
+                        .hasValueSatisfying(cause -> assertThat(cause).contains("unordered"));
                 Drained.await(fanout, TIMEOUT);
                 assertThat(fanout.children().discardEvent("inbox", GIVEN_UP, 1, TIMEOUT))
                         .isEqualTo(DiscardResult.DISCARDED);
