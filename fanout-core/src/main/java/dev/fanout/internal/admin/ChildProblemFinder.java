@@ -21,6 +21,7 @@ import dev.fanout.internal.lag.HandlerOutageStatusStore;
 import dev.fanout.internal.ratelimit.ThrottledChildren;
 import dev.fanout.internal.rebuild.RebuildCoordinator;
 import dev.fanout.internal.topology.Announcements;
+import dev.fanout.internal.topology.StrictOrderValidator;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases.Node;
@@ -157,9 +158,52 @@ final class ChildProblemFinder {
                         retention(child, rebuildFailure.or(() -> delivery)),
                         incomplete(child),
                         postponedSwitch(child),
+                        orderNotStrict(child),
                         parked(child))
                 .flatMap(Optional::stream)
                 .toList();
+    }
+
+    private boolean isStrict(Subject child) {
+        return live.stream()
+                .anyMatch(node ->
+                        Announcements.hasStrictOrder(node, child.attachment().declared()));
+    }
+
+    private Optional<Problem> orderNotStrict(Subject child) {
+        if (!isStrict(child) || child.attachment().isCopy()) {
+            return Optional.empty();
+        }
+        String name = child.name();
+        String summary = name + " does not get the strict order that it declares";
+        String rebuild = ". Then run `fanout rebuild " + name + "`.";
+        return StrictOrderValidator.spreadStream(survey.layout(), child.attachment())
+                .map(stream -> ProblemKind.ORDER_NOT_STRICT.problem(
+                        name,
+                        summary,
+                        "stream " + stream.name() + " has "
+                                + stream.currentSet().size() + " partitions by entity",
+                        "Repartition the stream to one partition" + rebuild))
+                .or(() -> child.sum(Status.Child::parked) == 0
+                        ? Optional.empty()
+                        : Optional.of(ProblemKind.ORDER_NOT_STRICT.problem(
+                                name,
+                                summary,
+                                "other entities pass those that were parked without the option",
+                                "Requeue or discard the parked events" + rebuild)));
+    }
+
+    /** Names the event that holds the rebuild of a child with a strict order. */
+    private String heldAt(Subject child) {
+        return store.extension(FailureFacts.class).filter(facts -> isStrict(child)).stream()
+                .flatMap(facts -> facts.read(child.attachment()).stream())
+                .filter(failure -> child.failing().stream()
+                        .limit(1)
+                        .anyMatch(one -> one.partition() == failure.failed().partition()))
+                .flatMap(failure -> Stream.ofNullable(failure.event()))
+                .map(event -> ": " + event.entity() + " version " + event.version() + " (" + event.type() + ")")
+                .findFirst()
+                .orElse("");
     }
 
     private static boolean isRebuiltInPlace(Subject child) {
@@ -168,7 +212,7 @@ final class ChildProblemFinder {
                 .isPresent();
     }
 
-    private static Optional<Problem> rebuildFailure(Subject child) {
+    private Optional<Problem> rebuildFailure(Subject child) {
         boolean inPlace = isRebuiltInPlace(child);
         boolean backfilling = inPlace || child.attachment().isCopy();
         Optional<String> stalled = child.rebuild().flatMap(RebuildCoordinator::failure);
@@ -177,7 +221,7 @@ final class ChildProblemFinder {
                 .map(cause -> ProblemKind.REBUILD_FAILING.problem(
                         backfilling && (stalled.isPresent() || child.isStuck()),
                         child.name(),
-                        "the rebuild of " + name + " is failing",
+                        "the rebuild of " + name + " is failing" + (stalled.isPresent() ? "" : heldAt(child)),
                         firstLine(cause),
                         "Fix the cause; the rebuild retries by itself. To give up, run `fanout rebuild --cancel " + name
                                 + "`."));
@@ -328,16 +372,20 @@ final class ChildProblemFinder {
                 ? "Find the call in the owner's thread dump, and restart that process if the call never returns."
                 : "Fix the cause, which can be in the handler"
                         + (kind == Kind.HANDLER ? " or an event" : ", an event or the store")
-                        + ". fanout retries, and may park an event that keeps failing.";
+                        + (isStrict(child)
+                                ? ". fanout retries, and the strict order holds all later events of the partition."
+                                : ". fanout retries, and may park an event that keeps failing.");
         FailedEvent event = facts.map(Failure::event).orElse(null);
         if (event != null) {
             summary += ": " + event.entity() + " version " + event.version() + " (" + event.type() + ")"
                     + (kind == Kind.HANGING
                             ? " hangs"
                             : ", next retry " + (event.retryIn().isZero() ? "now" : "in " + duration(event.retryIn())));
-            if (event.suspect()
-                    && partitions.size() == 1
-                    && !Set.of("STREAM", "QUEUE").contains(child.attachment().kind())) {
+            if (isStrict(child)
+                    || (event.suspect()
+                            && partitions.size() == 1
+                            && !Set.of("STREAM", "QUEUE")
+                                    .contains(child.attachment().kind()))) {
                 remedy += " Only if this event can never succeed, " + (kind == Kind.HANGING ? "first " : "")
                         + "give it up with `" + ProblemText.discardCommand(child.name(), event) + "`.";
             }

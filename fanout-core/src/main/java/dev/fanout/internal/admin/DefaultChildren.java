@@ -16,6 +16,7 @@ import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.internal.topology.ChildValidator;
 import dev.fanout.internal.topology.DeclarationMapper;
 import dev.fanout.internal.topology.StreamTreeValidator;
+import dev.fanout.internal.topology.StrictOrderValidator;
 import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Attachments.Stored;
@@ -75,6 +76,11 @@ public final class DefaultChildren<T> implements Children<T> {
                                         && !known.name().equals(child.renamedFrom())),
                         Stream.of(child))
                 .toList());
+        StrictOrderValidator.check(
+                child,
+                engine.engineConfig().streams(),
+                engine.services().childRegistry().all(),
+                () -> engine.store().leases().survey().layout());
         engine.engineConfig().childFilter(child);
         engine.services().rateLimiter().checkSupported(child);
         AuditDefinition.check(

@@ -85,6 +85,9 @@ public final class NodeCapabilities {
         childRegistry.all().stream()
                 .filter(child -> names.contains(child.name()) && ProjectionCapabilities.lacksReset(child))
                 .forEach(child -> names.add(Announcements.withoutReset(child.name())));
+        childRegistry.all().stream()
+                .filter(ChildSpec::isStrictOrder)
+                .forEach(child -> names.add(Announcements.strictOrder(child.name())));
         shadowAudits.forEach(audit -> names.add(Announcements.audit(audit)));
         names.addAll(declaredInstances);
         proposedDelays.forEach((child, delay) -> names.add(Announcements.delay(child, delay)));

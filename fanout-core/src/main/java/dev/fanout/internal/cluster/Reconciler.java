@@ -192,6 +192,11 @@ public final class Reconciler implements Worker, LeaseGuard {
         return mine != null && !draining && !mine.workerRunner.isStopping() && holds(mine, lease);
     }
 
+    @Override
+    public boolean isShuttingDown() {
+        return draining;
+    }
+
     private boolean holds(RunningJob mine, Lease lease) {
         return mine.lease.equals(lease) && !mine.lost && !mine.over && membership.isSafe(lease.node(), mine.term);
     }

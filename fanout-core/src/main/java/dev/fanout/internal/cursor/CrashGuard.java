@@ -35,6 +35,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>An event's last call waits for two lease lengths. A process that dies for another reason mostly does so before.
  * </ul>
  *
+ * <p>With a strict order, the event holds its partition instead, and gets no call until its owner has shut down.
+ *
  * <p>Thread-safe. {@link #isIsolated} runs under the window's lock, and so takes no other.
  */
 final class CrashGuard {
@@ -55,6 +57,7 @@ final class CrashGuard {
     private final OwnedPartition partition;
     private final Window window;
     private final int threads;
+    private final boolean strictOrder;
     private final Duration timeout;
     private final @Nullable CrashNotes notes;
     private final AtomicReference<@Nullable Deadline> nodeSuspect;
@@ -78,11 +81,13 @@ final class CrashGuard {
             CommitMode mode,
             Window window,
             Duration timeout,
+            boolean strictOrder,
             AtomicReference<@Nullable Deadline> nodeSuspect) {
         this.partition = partition;
         this.window = window;
         this.threads = mode.target().threads();
         this.timeout = timeout;
+        this.strictOrder = strictOrder;
         this.notes = mode.callsProjection() ? partition.extension(CrashNotes.class) : null;
         this.nodeSuspect = nodeSuspect;
         this.lastCallDelay =
@@ -109,6 +114,17 @@ final class CrashGuard {
             Objects.requireNonNull(notes).closeNote(partition.lease(), event, count);
             unstored.remove(event);
         });
+    }
+
+    /**
+     * Stores the last counts. A shutdown may deploy a fix, so an event that holds its partition then gets one more call. A
+     * rebalance MUST NOT have that effect, because each death causes another rebalance.
+     */
+    void finish() {
+        if (strictOrder && partition.leaseGuard().isShuttingDown()) {
+            crashes.forEach((event, count) -> unstored.put(event, Math.min(count, CRASHES_TO_PARK - 1)));
+        }
+        flush();
     }
 
     /** Closes the note of a call that outlasts a shutdown, unless that call has caused it with {@link System#exit}. */
@@ -173,9 +189,9 @@ final class CrashGuard {
         int before = crashes.getOrDefault(event, 0);
         if (before >= CRASHES_TO_PARK) {
             Event culprit = slot.record().event();
-            String cause =
-                    "the process died repeatedly while it handled " + culprit.entity() + " version " + culprit.version()
-                            + "; look for an OutOfMemoryError or an exit in the handler before you requeue it";
+            String cause = "the process died repeatedly while it handled " + culprit.entity() + " version "
+                    + culprit.version() + "; look for an OutOfMemoryError or an exit in the handler"
+                    + (strictOrder ? ", then shut the owner down to try it once more" : " before you requeue it");
             return new DeliveryResult(List.of(Outcome.park(cause)), false);
         }
         Deadline turn = new Deadline(partition.now(), timeout);

@@ -19,6 +19,7 @@ record CursorFailures(
         Dispatcher dispatcher,
         PendingRetries retries,
         EntityParking parking,
+        CursorCheckpointer checkpointer,
         WindowReader reader,
         ParkedRedelivery redelivery,
         ChildTombstoneRouter tombstones,
@@ -45,6 +46,8 @@ record CursorFailures(
             if (record != null && outcome instanceof Outcome.Unknown && tombstones.decline(record)) {
                 reporter.declined(record);
             } else if (record != null && dispatcher.heldAttempts(record.event()) > 0) {
+                // The status takes a checkpoint that follows the report for a recovery.
+                checkpointer.flush();
                 retries.hold(outcome, record, dispatcher.heldAttempts(record.event()));
             } else {
                 retries.pauseAfterCall(outcome, record);

@@ -105,11 +105,11 @@ record DeliveryLoop(
     /** Checkpoints the calls that have ended, so that the next owner repeats nothing. */
     void finish() {
         limits.close();
-        failures.handleCalls();
         try {
+            failures.handleCalls();
             checkpointer.flush();
         } finally {
-            crashGuard.flush();
+            crashGuard.finish();
         }
     }
 }

@@ -69,7 +69,7 @@ public record PartitionDelivery<T>(
         var tracker = new RetryTracker(child.childHealth(), settings, backoff, FailurePolicy.of(spec, settings));
         var retries = new PendingRetries(partition, tracker, backoff, reporter);
         var window = new Window(node.memoryBudget(), mode.target().threads(), spec.isLatestOnly());
-        var crashGuard = new CrashGuard(partition, mode, window, timeout, node.runningSuspect());
+        var crashGuard = new CrashGuard(partition, mode, window, timeout, spec.isStrictOrder(), node.runningSuspect());
         boolean startsSlowly = mode.callsProjection() && !child.periodicWork().limitsItsCalls();
         var sizes = new CallSizePolicy(node.memoryBudget(), startsSlowly, partition.now());
         if (spec.isStrictOrder() && spec.projection() != null) {
@@ -105,8 +105,8 @@ public record PartitionDelivery<T>(
         var runner = new CallRunner(partition, mode, window, dispatcher, limits, executor, reader, scheduler, handle);
         var parking =
                 new EntityParking(partition, window, dispatcher, checkpointer, crashGuard, tracker.policy(), reporter);
-        var failures =
-                new CursorFailures(window, dispatcher, retries, parking, reader, redelivery, tombstones, reporter);
+        var failures = new CursorFailures(
+                window, dispatcher, retries, parking, checkpointer, reader, redelivery, tombstones, reporter);
         var loop = new DeliveryLoop(
                 window, reader, redelivery, limits, runner, delivery, failures, retries, checkpointer, crashGuard);
         return new CursorWorker(partition, node, handle, log, cursor, reporter, loop);

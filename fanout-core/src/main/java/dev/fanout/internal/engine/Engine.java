@@ -14,6 +14,7 @@ import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerRunner;
 import dev.fanout.internal.topology.EngineConfig;
+import dev.fanout.internal.topology.StrictOrderValidator;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
@@ -135,6 +136,13 @@ public final class Engine<T> {
             if (engineConfig.handlers().guessed()) {
                 throw new StoreUnavailableException(
                         "this training run began without a database, and stores no declarations", null);
+            }
+            for (var child : engineConfig.children()) {
+                StrictOrderValidator.check(
+                        child,
+                        engineConfig.streams(),
+                        engineConfig.children(),
+                        () -> EngineBuilder.storedLayout(store).orElse(new Layout(List.of(), List.of())));
             }
             layout = store.open(services.declaration());
         } catch (RuntimeException e) {

@@ -143,7 +143,7 @@ public final class EngineBuilder<T> implements EngineAccess.Declarations {
         handlers = value;
     }
 
-    private Optional<Layout> storedLayout() {
+    static <T> Optional<Layout> storedLayout(Store<T> store) {
         try {
             return store.appends().inTransaction(store.appends()::layout);
         } catch (RuntimeException failure) {
@@ -194,7 +194,7 @@ public final class EngineBuilder<T> implements EngineAccess.Declarations {
     /** Validates all declarations and creates the engine. */
     public Engine<T> build() {
         long begun = store.platform().nanoTime();
-        completions.forEach(completion -> completion.complete(streams, this::storedLayout));
+        completions.forEach(completion -> completion.complete(streams, () -> storedLayout(store)));
         completions.clear();
         Duration waited = Duration.ofNanos(store.platform().nanoTime() - begun);
         checkHistoryRetention();

@@ -17,6 +17,11 @@ public interface LeaseGuard {
         return holds(lease);
     }
 
+    /** Returns whether the whole node stops, as opposed to a single worker. */
+    default boolean isShuttingDown() {
+        return false;
+    }
+
     /** Reports that the store rejected a write under the lease. */
     void lost(Lease lease);
 }

@@ -73,6 +73,14 @@ public final class Announcements {
         return node.children().contains(withoutReset(child));
     }
 
+    public static String strictOrder(String child) {
+        return "#strict-order(" + child + ")";
+    }
+
+    public static boolean hasStrictOrder(Node node, String child) {
+        return node.children().contains(strictOrder(child));
+    }
+
     /** MUST encode the reason: a character that the database cannot store would block all of the node's entries. */
     public static String givenUp(String child, String reason) {
         return givenUpPrefix(child) + URLEncoder.encode(reason, StandardCharsets.UTF_8) + ")";

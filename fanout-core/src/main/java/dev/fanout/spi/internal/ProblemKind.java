@@ -78,6 +78,10 @@ public enum ProblemKind {
             default follows a transient failure, or any exception of a `@FanoutHandler`.
             Remedy: Run `fanout parked list`, fix the cause, and [requeue or
             discard](failures.md#requeue-or-discard-parked-events)."""),
+    ORDER_NOT_STRICT(Rule.RUNTIME_WARNING, """
+            Events can pass each other despite a [strict order](failures.md#keep-a-strict-order), because a stream was
+            repartitioned, or an entity was parked without the option.
+            Remedy: Return to one partition, or requeue the parked events. Then rebuild the child."""),
     RETENTION_NEAR(Rule.WARNING_BUT_UNHEALTHY, """
             A child or queue instance is about to lose an unread event, which has used 80% of the retention.
             Remedy: Let it catch up, or declare a longer [retention](children.md#retention) and restart a node."""),

@@ -4,6 +4,7 @@ package dev.fanout.testkit.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Append;
+import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.testkit.memory.MemoryDatabase;
@@ -16,7 +17,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class CrashIsolationTest {
 
@@ -26,6 +30,7 @@ class CrashIsolationTest {
     private final MemoryDatabase database = MemoryDatabase.create(SteppingClock.over(scheduler::now, Instant.EPOCH));
     private final List<Integer> batches = new ArrayList<>();
     private Duration callTime = Duration.ofMillis(30);
+    private boolean strict;
     private int fatalCalls = Integer.MAX_VALUE;
 
     @Test
@@ -44,7 +49,30 @@ class CrashIsolationTest {
         assertThat(batches.size()).isLessThan(EVENTS / 2);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_strict_order_holds_the_culprit_until_a_restart_or_a_discard(boolean discards) {
+        strict = true;
+        deliver((process, owner) -> {
+            assertThat(process.isKilled()).isFalse();
+            assertThat(batches).isEmpty();
+            assertThat(owner.children().parked("pdf", 1)).isEmpty();
+            if (discards) {
+                owner.children().discardEvent("pdf", EntityRef.of("asset", "e0"), 1, Duration.ofSeconds(5));
+            } else {
+                owner.close();
+                fatalCalls = 0;
+                engine(scheduler.newProcess()).start();
+            }
+        });
+        assertThat(batches).hasSize(discards ? EVENTS - 1 : EVENTS);
+    }
+
     private void deliver() {
+        deliver((process, owner) -> {});
+    }
+
+    private void deliver(BiConsumer<CoroutineProcess, Fanout<MemoryTransaction>> onSurvival) {
         try (scheduler) {
             CoroutineProcess world = scheduler.newProcess();
             Fanout<MemoryTransaction> api = engine(world);
@@ -56,9 +84,12 @@ class CrashIsolationTest {
             }
             for (int deaths = 0; deaths <= 5; deaths++) {
                 CoroutineProcess process = scheduler.newProcess();
-                engine(process).start();
+                Fanout<MemoryTransaction> owner = engine(process);
+                owner.start();
                 scheduler.await(world, Duration.ofMinutes(1).toNanos(), process::isKilled);
                 if (!process.isKilled()) {
+                    scheduler.await(world, Duration.ofMinutes(5).toNanos(), process::isKilled);
+                    onSurvival.accept(process, owner);
                     break;
                 }
             }
@@ -84,7 +115,11 @@ class CrashIsolationTest {
                 true);
         return Fanout.builder(store).codec(new IntegerCodec()).stream(
                         Child.ASSETS, stream -> stream.entities("asset").partitions(1))
-                .child("pdf", child -> child.of(Child.ASSETS).projection(handler))
+                .child(
+                        "pdf",
+                        child -> (strict ? child.strictOrder() : child)
+                                .of(Child.ASSETS)
+                                .projection(handler))
                 .build();
     }
 }

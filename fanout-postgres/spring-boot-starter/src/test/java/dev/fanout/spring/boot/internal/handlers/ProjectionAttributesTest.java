@@ -10,6 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Append;
 import dev.fanout.Applied;
 import dev.fanout.Event;
+import dev.fanout.spring.boot.FanoutEvent;
+import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.testkit.FanoutTest;
@@ -60,11 +62,13 @@ class ProjectionAttributesTest {
     }
 
     @Retention(RetentionPolicy.RUNTIME)
-    @FanoutProjection(name = "composed", stream = "orders")
+    @FanoutProjection(name = "composed", stream = "orders", concurrency = "2")
     @interface ReadModel {
         String timeout() default "not for fanout";
 
         boolean transactionPerEvent() default true;
+
+        boolean strictOrder() default true;
     }
 
     @Retention(RetentionPolicy.RUNTIME)
@@ -138,6 +142,32 @@ class ProjectionAttributesTest {
                 .run(context -> assertThat(context)
                         .getFailure()
                         .hasStackTraceContaining("set transactional = true, or remove transactionPerEvent"));
+    }
+
+    @FanoutProjection(name = "strict", stream = "orders", strictOrder = true, concurrency = "2")
+    static class StrictAndConcurrent extends Plain {}
+
+    @FanoutEvent(type = "note.added", entity = "note", id = "id")
+    record NoteAdded(String id) {}
+
+    static class StrictHandler {
+        @FanoutHandler(value = "notes", strictOrder = true, concurrency = "${calls:}")
+        void on(NoteAdded event) {}
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {StrictAndConcurrent.class, StrictHandler.class})
+    void a_strict_order_excludes_concurrency(Class<?> bean, TestDatabase database) {
+        runner(database.pool(6), bean)
+                .withPropertyValues("calls=2")
+                .run(context ->
+                        assertThat(context).getFailure().hasStackTraceContaining("strictOrder() and concurrency 2"));
+    }
+
+    @Test
+    void a_strict_handler_runs_one_call_at_a_time_by_default(TestDatabase database) {
+        runner(database.pool(6), StrictHandler.class)
+                .run(context -> assertThat(context).hasNotFailed());
     }
 
     @Test

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.topology;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.StartRefusedException;
+import dev.fanout.StreamSpec;
+import dev.fanout.StreamSpec.Partitioner;
+import dev.fanout.spi.Layout;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Checks that no stream on the path to a child with a strict order spreads a tenant's events over partitions. */
+public final class StrictOrderValidator {
+
+    private StrictOrderValidator() {}
+
+    /**
+     * Refuses such a stream, before it is stored. An attached child may stay on a repartitioned one, so that an operator's
+     * command does not prevent a restart. The status reports that instead.
+     */
+    public static void check(
+            ChildSpec<?> child,
+            Collection<StreamSpec> streams,
+            Collection<? extends ChildSpec<?>> children,
+            Supplier<Layout> stored) {
+        if (!child.isStrictOrder()) {
+            return;
+        }
+        Layout layout = stored.get();
+        boolean isAttached = layout.attachments().stream()
+                .anyMatch(one -> one.child().equals(child.name())
+                        || one.child().equals(child.renamedFrom())
+                        || one.formerNames().contains(child.name()));
+        Set<String> seen = new HashSet<>();
+        for (String at = child.stream(); at != null && seen.add(at); at = parentOf(at, children, layout)) {
+            String name = at;
+            boolean isRefused = layout.stream(name)
+                    .map(stream -> isSpread(stream) && !(isAttached && stream.isRepartitioned()))
+                    .orElseGet(() -> streams.stream()
+                            .anyMatch(one -> one.name().equals(name)
+                                    && one.partitioner() == Partitioner.ENTITY
+                                    && one.partitions() > 1));
+            if (isRefused) {
+                throw new StartRefusedException(
+                        "child '" + child.name() + "' declares strictOrder(), but its events pass"
+                                + " through stream '" + name
+                                + "', whose partitions keep no order across entities; use a stream with"
+                                + " one partition or partitioned by tenant, or remove strictOrder()");
+            }
+        }
+    }
+
+    /** Returns such a stream on the path to an attached child. */
+    public static Optional<Layout.Stream> spreadStream(Layout layout, Layout.Attachment child) {
+        return Stream.concat(UpstreamChain.upstream(layout, child).stream(), Stream.of(child))
+                .flatMap(link -> layout.stream(link.stream()).stream())
+                .filter(StrictOrderValidator::isSpread)
+                .findFirst();
+    }
+
+    private static boolean isSpread(Layout.Stream stream) {
+        return stream.partitioner() == Partitioner.ENTITY && stream.currentSet().size() > 1;
+    }
+
+    private static @Nullable String parentOf(
+            String stream, Collection<? extends ChildSpec<?>> children, Layout layout) {
+        return children.stream()
+                .filter(child -> stream.equals(child.target()))
+                .findFirst()
+                .map(ChildSpec::stream)
+                .or(() -> layout.stream(stream)
+                        .flatMap(layout::feeding)
+                        .flatMap(parent -> layout.stream(parent.stream()))
+                        .map(Layout.Stream::name))
+                .orElse(null);
+    }
+}
