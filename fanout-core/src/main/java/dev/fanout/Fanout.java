@@ -60,6 +60,9 @@ import org.jspecify.annotations.Nullable;
  *       once.
  *   <li>A child receives one entity's events in commit order, except in a {@code LIFO} or {@code RANDOM} queue, or when
  *       a queue's dead item is requeued.
+ *   <li>A child with one call at a time, on one partition or partitioned by tenant, receives each event after its
+ *       tenant's events that had committed before it was appended, and after its transaction's earlier events. That
+ *       holds live and in a rebuild. Other entities pass an event that fails, unless the child declares a strict order.
  *   <li>A graceful stop repeats no call that succeeds within its timeout of 30 seconds.
  *   <li>A process starts no call once another process may have taken over its work.
  *   <li>A crash repeats at most the running calls and about two seconds of finished work.
