@@ -53,6 +53,8 @@ class BatchOrderTest {
         database.execute(released(database.text("select pg_get_functiondef('fanout.append_batch'::regproc)")));
         fanout = Fanout.builder(PostgresStore.of(database.pool(8))).stream("parts", s -> s.entities("part")).stream(
                         "spares", s -> s.entities("spare").lane(1))
+                .stream("forwarded", s -> s)
+                .child("forwarder", c -> c.of("parts").stream("forwarded"))
                 .build();
         fanout.start();
     }
@@ -64,7 +66,7 @@ class BatchOrderTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"pair, 2, 2, 0", "distinct, 600, 600, 0", "repeated, 100, 7, 0", "streamed, 20, 20, 60000"})
+    @CsvSource({"pair, 2, 2, 0", "distinct, 600, 600, 0", "repeated, 1200, 7, 0", "streamed, 20, 20, 60000"})
     void a_batch_reaches_the_log_in_list_order_with_one_statement(String tenant, int size, int entities, int bytes)
             throws Exception {
         List<String> ids = IntStream.range(0, size)
@@ -183,7 +185,8 @@ class BatchOrderTest {
         outcomes.addAll(database.column("""
                 select (e.id, e.version, e.source_version, e.deleted, e.state, v.version, v.size, v.span, v.deleted, v.type,
                         v.streams, v.key, v.payload, v.headers, l.stream, l.partition)::text
-                  from fanout.entity e left join fanout.event v on v.entity_no = e.no left join fanout.log l on l.event_seq = v.seq
+                  from fanout.entity e left join fanout.event v on v.entity_no = e.no
+                  left join fanout.log l on l.event_seq = v.seq and l.stream = any (v.streams)
                  where e.tenant = ? order by e.id, v.seq, l.stream""", tenant));
         return outcomes;
     }
@@ -216,11 +219,17 @@ class BatchOrderTest {
     }
 
     private static void assertOrder(String tenant, List<String> ids) {
-        String logged = "select e.id" + EVENTS + " join fanout.log l on l.event_seq = v.seq where e.tenant = ?";
-        await().atMost(Engines.PATIENCE)
-                .until(() -> database.column(logged, tenant).size() >= ids.size());
-        assertThat(database.column(logged + " order by v.seq", tenant)).isEqualTo(ids);
-        assertThat(database.column(logged + " order by l.position", tenant)).isEqualTo(ids);
+        String logged = "select e.id" + EVENTS + " join fanout.log l on l.event_seq = v.seq"
+                + " join fanout.stream s on s.no = l.stream where e.tenant = ? and s.name = ?";
+        for (String stream : List.of("parts", "forwarded")) {
+            await().atMost(Engines.PATIENCE)
+                    .until(() -> database.column(logged, tenant, stream).size() >= ids.size());
+            assertThat(database.column(logged + " order by v.seq", tenant, stream))
+                    .isEqualTo(ids);
+            assertThat(database.column(logged + " order by l.position", tenant, stream))
+                    .as(stream)
+                    .isEqualTo(ids);
+        }
     }
 
     private static CompletableFuture<Void> inBackground(List<Append> batch, boolean asReleased) {
