@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.tests.order;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.Append;
+import dev.fanout.ChildSpec;
+import dev.fanout.EntityRef;
+import dev.fanout.Fanout;
+import dev.fanout.Rebuild;
+import dev.fanout.postgres.PostgresStore;
+import dev.fanout.postgres.tests.kit.Engines;
+import dev.fanout.postgres.tests.kit.RevenueTable;
+import dev.fanout.postgres.tests.kit.Sales;
+import dev.fanout.testkit.Drained;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import java.sql.Connection;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs a transactional projection that joins entities, on one partition and with default settings. */
+@FanoutTest
+@Tag("long")
+class JoinedProjectionTest {
+
+    private static final String CHILD = "revenue";
+
+    private final Sales sales = new Sales(EntityRef.DEFAULT_TENANT);
+    private final List<EntityRef> failures = new CopyOnWriteArrayList<>();
+    private final TestDatabase database;
+    private final HikariDataSource pool;
+    private Fanout<Connection> fanout;
+
+    JoinedProjectionTest(TestDatabase database) {
+        database.reset();
+        RevenueTable.create(database);
+        this.database = database;
+        this.pool = database.pool(6);
+    }
+
+    @AfterEach
+    void close() {
+        try (pool) {
+            fanout.close();
+        }
+    }
+
+    @Test
+    @Tag("sample")
+    void a_rebuild_counts_an_invoice_for_the_country_that_its_customer_had() throws Exception {
+        build(child -> child).start();
+        commitEach(sales.customer(1, "BR"), sales.invoice(1, 1, 100), sales.customer(1, "PT"));
+        commitEach(sales.customer(2, "DE"), sales.invoice(2, 2, 200), sales.deleteCustomer(2));
+
+        assertLiveAndRebuilt("BR=100", "DE=200");
+    }
+
+    @Test
+    void a_rebuild_values_an_order_at_the_price_that_its_product_had() throws Exception {
+        build(child -> child).start();
+        commitEach(sales.customer(1, "BR"));
+        for (int step = 1; step <= 3; step++) {
+            commitEach(sales.price(1, step * 1_000L));
+            for (int id = step * 10; id < step * 10 + 10; id++) {
+                commitEach(sales.order(id, 1), sales.line(id, id, 1));
+            }
+        }
+
+        assertLiveAndRebuilt("BR=60000");
+    }
+
+    @Test
+    void a_failed_invoice_follows_the_customer_that_was_rolled_back_with_it() throws Exception {
+        build(child -> child);
+
+        assertBacklogSurvivesFailureOf(EntityRef.of("invoice", "3"), 1);
+    }
+
+    @Test
+    void a_batch_delivers_an_order_before_its_line() throws Exception {
+        build(child -> child).start();
+        commitEach(sales.customer(1, "BR"), sales.price(1, 1));
+        for (int id = 0; id < 150; id++) {
+            List<Append> batch = List.of(sales.order(id, 1), sales.line(id, id, 1));
+            fanout.inTransaction(tx -> fanout.append(tx, batch));
+        }
+
+        assertLiveAndRebuilt("BR=150");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void an_invoice_waits_for_its_failed_customer_in_a_strict_order(int times) throws Exception {
+        build(child -> child.strictOrder());
+
+        assertBacklogSurvivesFailureOf(EntityRef.of("buyer", "3"), times);
+        assertThat(RevenueTable.lateEvents(database)).isEmpty();
+    }
+
+    private Fanout<Connection> build(UnaryOperator<ChildSpec<Connection>> options) {
+        RevenueTable table = new RevenueTable(pool, CHILD, event -> {
+            if (failures.remove(event.entity())) {
+                throw new IllegalStateException("a planned failure");
+            }
+        });
+        fanout = Fanout.builder(PostgresStore.of(pool)).stream(Sales.STREAM, Sales::entities)
+                .child(
+                        CHILD,
+                        child -> options.apply(
+                                child.of(Sales.STREAM).transactional(table).fromBeginning()))
+                .build();
+        return fanout;
+    }
+
+    private void commitEach(Append... appends) throws Exception {
+        for (Append append : appends) {
+            fanout.inTransaction(tx -> fanout.append(tx, append));
+        }
+    }
+
+    private void assertBacklogSurvivesFailureOf(EntityRef entity, int times) throws Exception {
+        for (int id = 1; id <= 10; id++) {
+            commitEach(sales.customer(id, "BR"), sales.invoice(id, id, 100));
+        }
+        failures.addAll(Collections.nCopies(times, entity));
+        fanout.start();
+        assertThat(rows()).as("from the backlog").containsExactly("BR=1000");
+        assertThat(failures).isEmpty();
+
+        failures.addAll(Collections.nCopies(times, entity));
+        rebuild();
+        assertThat(rows()).as("rebuilt").containsExactly("BR=1000");
+        assertThat(failures).isEmpty();
+    }
+
+    private void assertLiveAndRebuilt(String... expected) {
+        assertThat(rows()).as("live").containsExactly(expected);
+        rebuild();
+        assertThat(rows()).as("rebuilt").containsExactly(expected);
+        assertThat(RevenueTable.lateEvents(database)).isEmpty();
+    }
+
+    private void rebuild() {
+        fanout.rebuilds().start(CHILD);
+        assertThat(fanout.rebuilds().await(CHILD, Engines.PATIENCE, progress -> {}))
+                .map(Rebuild::state)
+                .contains(Rebuild.State.DONE);
+    }
+
+    private List<String> rows() {
+        Drained.await(fanout, Engines.PATIENCE);
+        return RevenueTable.rows(database, CHILD, sales.tenant());
+    }
+}
