@@ -72,6 +72,8 @@ final class Application implements AutoCloseable {
 
     final Catalog catalog = new Catalog();
 
+    final Joins joins = new Joins();
+
     final HistoryPolicy history;
 
     /** Whether the rollup was rebuilt after a history window may have removed events. */
@@ -176,6 +178,7 @@ final class Application implements AutoCloseable {
             addUpcasters(builder, "order");
             addUpcasters(builder, "customer");
         }
+        joins.declare(builder, dataSource, partitions);
         DocumentStream documents = catalog.declare(builder);
         Fanout<Connection> node = builder.build();
         nodes.add(node);

@@ -16,6 +16,8 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
 import dev.fanout.UnknownChildException;
 import dev.fanout.postgres.tests.kit.Engines;
+import dev.fanout.postgres.tests.kit.RevenueTable;
+import dev.fanout.postgres.tests.kit.Sales;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.time.Duration;
@@ -69,6 +71,7 @@ final class Scenario implements AutoCloseable {
     private final TestDatabase database;
     private final boolean rateLimited;
     private final Random random;
+    private final Random joinsRandom;
     private final Primary primary = new Primary();
     private final Application application;
     private final Oracle oracle;
@@ -83,6 +86,7 @@ final class Scenario implements AutoCloseable {
         this.database = database;
         this.rateLimited = seed % 2 == 0;
         this.random = new Random(new SplittableRandom(seed).nextLong());
+        this.joinsRandom = new Random(new SplittableRandom(~seed).nextLong());
         this.application = new Application(
                 database.pool(8),
                 1 + random.nextInt(3),
@@ -96,6 +100,7 @@ final class Scenario implements AutoCloseable {
     void run() throws Exception {
         trace.add("history " + application.history);
         Catalog.createTables(database);
+        RevenueTable.create(database);
         application.startRelease();
         if (rateLimited) {
             Rates.limit(fanout(), application.renamedChild());
@@ -108,6 +113,7 @@ final class Scenario implements AutoCloseable {
         for (Operation operation : operations) {
             write();
             trace.add(operation + " " + perform(operation));
+            performOnJoins(operation);
             assertNoFalseAlarm();
         }
         trace.add("comparing");
@@ -160,6 +166,7 @@ final class Scenario implements AutoCloseable {
 
     private void write() throws Exception {
         application.catalog.write(fanout());
+        application.joins.write(fanout(), joinsRandom);
         for (int i = random.nextInt(12); i > 0; i--) {
             EntityRef entity = pick(Primary.ENTITIES);
             if (random.nextInt(4) == 0) {
@@ -198,6 +205,21 @@ final class Scenario implements AutoCloseable {
             case ATTACH -> attach(random.nextInt(4) != 0);
             case CATCH_UP -> run(this::catchUp);
         };
+    }
+
+    /** Repeats an operation that has one target on the joined children, so that every seed covers them. */
+    private void performOnJoins(Operation operation) {
+        String child = Joins.CHILDREN.get(joinsRandom.nextInt(Joins.CHILDREN.size()));
+        String result = switch (operation) {
+            case REPARTITION -> repartition(Sales.STREAM, 1 + joinsRandom.nextInt(3));
+            case REBUILD_IN_PLACE -> rebuild(child, Rebuilds.Option.INCOMPLETE);
+            case REBUILD_BESIDE -> rebuild(child, Rebuilds.Option.BESIDE, Rebuilds.Option.INCOMPLETE);
+            case PAUSE -> pause(child);
+            default -> "";
+        };
+        if (!result.isEmpty()) {
+            trace.add(operation + " " + result);
+        }
     }
 
     private static String run(Runnable action) {
@@ -254,7 +276,10 @@ final class Scenario implements AutoCloseable {
 
     /** A rebuild under a window lacks the entities whose events have all expired. */
     private void allowExpiredWrites(String child) {
-        if (application.history.window().isEmpty() || lastExpiredWrite == 0 || child.equals(Catalog.CHILD)) {
+        if (application.history.window().isEmpty()
+                || lastExpiredWrite == 0
+                || child.equals(Catalog.CHILD)
+                || Joins.CHILDREN.contains(child)) {
             return;
         }
         DerivedStore store = application.stores.get(child);
@@ -273,6 +298,7 @@ final class Scenario implements AutoCloseable {
 
     private void resumeAll() {
         children().forEach(fanout().children()::resume);
+        Joins.CHILDREN.forEach(fanout().children()::resume);
     }
 
     private EntityRef poison() {
@@ -371,6 +397,8 @@ final class Scenario implements AutoCloseable {
     private void awaitOracle() {
         await("oracle").untilAsserted(() -> assertThat(oracle.findings()).isEmpty());
         assertThat(oracle.strayEvents()).isEmpty();
+        assertThat(RevenueTable.lateEvents(database)).isEmpty();
+        await("joins").untilAsserted(() -> application.joins.assertEqualToModel(fanout(), database));
     }
 
     /** Does what the status asks of an operator. Afterwards only a queue that lost records may differ. */
@@ -383,7 +411,9 @@ final class Scenario implements AutoCloseable {
         requeueAll();
         List<String> idle = new ArrayList<>();
         List<Object> open = new ArrayList<>();
-        for (String child : projections()) {
+        List<String> projections = projections();
+        projections.addAll(Joins.CHILDREN);
+        for (String child : projections) {
             Optional<Rebuild> rebuild = fanout().rebuilds().latest(child);
             if (rebuild.isPresent() && !isSwitched(rebuild.get())) {
                 open.add(rebuild.get());

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.tests.combination;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.Event;
+import dev.fanout.Fanout;
+import dev.fanout.FanoutBuilder;
+import dev.fanout.StreamSpec;
+import dev.fanout.postgres.tests.kit.RevenueTable;
+import dev.fanout.postgres.tests.kit.Sales;
+import dev.fanout.testkit.TestDatabase;
+import java.sql.Connection;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.sql.DataSource;
+
+/**
+ * Two children that join entities, on a stream that is partitioned by tenant. The one with a strict order fails some
+ * events twice, live and again in a replay.
+ */
+final class Joins {
+
+    private static final String JOINED = "joined";
+    private static final String STRICT = "strict";
+
+    static final List<String> CHILDREN = List.of(JOINED, STRICT);
+
+    private final List<Sales> tenants = List.of(new Sales("cato"), new Sales("dune"));
+    private final Map<String, Integer> attempts = new ConcurrentHashMap<>();
+
+    void declare(FanoutBuilder<Connection> builder, DataSource dataSource, int partitions) {
+        builder.stream(
+                Sales.STREAM, s -> Sales.entities(s).partitions(partitions).partitioner(StreamSpec.Partitioner.TENANT));
+        builder.child(JOINED, c -> c.of(Sales.STREAM).transactional(new RevenueTable(dataSource, JOINED, event -> {})));
+        builder.child(
+                STRICT,
+                c -> c.of(Sales.STREAM)
+                        .transactional(new RevenueTable(dataSource, STRICT, this::failSome))
+                        .strictOrder());
+    }
+
+    private void failSome(Event event) {
+        if (event.payload().as(Sales.Change.class).ordinal() % 9 == 3
+                && attempts.merge(event.id() + "/" + event.replayed(), 1, Integer::sum) <= 2) {
+            throw new IllegalStateException("the first two attempts fail");
+        }
+    }
+
+    void write(Fanout<Connection> fanout, Random random) throws Exception {
+        tenants.get(random.nextInt(tenants.size())).write(fanout, random);
+    }
+
+    /** Compares the tables with the model, unless the status asks for a rebuild or a rebuild may lack pruned events. */
+    void assertEqualToModel(Fanout<Connection> fanout, TestDatabase database) {
+        for (Sales sales : tenants) {
+            boolean pruned = database.number(
+                            "select count(*) from fanout.event e join fanout.entity t on t.no = e.entity_no where t.tenant = ?",
+                            sales.tenant())
+                    < sales.events();
+            for (String child : CHILDREN) {
+                boolean incomplete = pruned && fanout.rebuilds().latest(child).isPresent();
+                if (!incomplete && !Oracle.needsRebuild(fanout.status(), child)) {
+                    assertThat(RevenueTable.rows(database, child, sales.tenant()))
+                            .as("%s of %s", child, sales.tenant())
+                            .isEqualTo(sales.revenue());
+                }
+            }
+        }
+    }
+}
