@@ -8,7 +8,9 @@ import java.util.function.Consumer;
 
 /**
  * Rebuilds derived stores from the history. A rebuild delivers every event that the child would have received through
- * its stream and the filters on its delivery path, entity by entity in version order.
+ * its stream and the filters on its delivery path. A child with one call at a time, on one partition or partitioned by
+ * tenant, receives them in append order, unless it is self-gated or gets only latest events. Any other child receives
+ * them entity by entity in version order.
  *
  * <p>The state of a rebuild is stored in the database. Each node that runs the child rebuilds the partitions that it
  * owns, and if a node dies, another resumes from its checkpoint. Appends continue during a rebuild, and a partition

@@ -339,6 +339,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** The history in append order. */
+    @Nested
+    class ReadingInAppendOrder extends OrderedHistoryContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** Requests to start a rebuild. */
     @Nested
     class RequestingRebuilds extends RebuildRequestContract<T> {

@@ -18,20 +18,28 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class RebuildHeapTest {
 
-    static final int PARTITIONS = 2;
-
     private static final long EVENTS = Long.getLong("fanout.backlog", 100_000);
     private static final String HEAP = System.getProperty("fanout.backlog.heap", "64m");
 
     @Test
     void a_history_many_times_the_heap_is_replayed(TestDatabase database) {
-        Engines.on(database.dataSource(), PARTITIONS)
+        replay(database, 2);
+    }
+
+    @Test
+    void a_history_many_times_the_heap_is_replayed_in_append_order(TestDatabase database) {
+        replay(database, 1);
+    }
+
+    private static void replay(TestDatabase database, int partitions) {
+        database.reset();
+        Engines.on(database.dataSource(), partitions)
                 .child(Engines.CHILD, child -> child.of(Engines.STREAM).projection(event -> Outcome.applied()))
                 .build()
                 .close();
         fill(database);
         try (ChildJvm engine = ChildJvm.running(RebuildProcess.class)
-                .options("-Xmx" + HEAP, "-XX:+ExitOnOutOfMemoryError")
+                .options("-Xmx" + HEAP, "-XX:+ExitOnOutOfMemoryError", "-Dpartitions=" + partitions)
                 .arguments(database.jdbcUrl(), database.user())
                 .start()) {
             engine.awaitLine("DONE applied " + EVENTS, Duration.ofMinutes(10));

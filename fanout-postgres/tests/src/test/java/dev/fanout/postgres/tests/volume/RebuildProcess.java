@@ -32,7 +32,7 @@ final class RebuildProcess {
 
     public static void main(String[] arguments) throws Exception {
         try (HikariDataSource pool = OwnProcess.pool(arguments, 4);
-                Fanout<Connection> fanout = Engines.on(pool, RebuildHeapTest.PARTITIONS)
+                Fanout<Connection> fanout = Engines.on(pool, Integer.getInteger("partitions"))
                         .settings(Settings.defaults())
                         .child(Engines.CHILD, child -> child.of(Engines.STREAM).projection(new Nothing()))
                         .build()) {
