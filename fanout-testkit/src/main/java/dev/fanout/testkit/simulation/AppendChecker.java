@@ -13,6 +13,7 @@ import dev.fanout.testkit.memory.WouldBlockException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -36,25 +37,28 @@ final class AppendChecker {
         this.appends = appends;
     }
 
-    /** Appends events with a state. Returns empty if the append was rejected. */
-    Optional<Appended> append(Node node, MemoryTransaction tx, Append events, String state) {
-        EntityRef entity = events.entity();
+    /** Appends a batch, with one state for all its entities. Returns an empty list if the batch was rejected. */
+List<Appended> append(Node node, MemoryTransaction tx, List<Append> batch, String state) {
+List<EntityRef> entities = batch.stream().map(Append::entity).toList();
         long startedAt = context.now();
         long steps = context.steps();
         try {
-            Appended appended = node.fanout().append(tx, events.stateJson(state));
-            locked.put(entity, new PendingAppend(tx, new EntityState(appended.version(), state)));
-            return Optional.of(appended);
+            List<Appended> results = node.fanout().append(tx, batch.stream().map(append -> append.stateJson(state)).toList());
+for (Appended appended : results) {
+locked.put(appended.entity(), new PendingAppend(tx, new EntityState(appended.version(), state)));
+context.model().appendOrder.appended(appended);
+}
+return results;
         } catch (FanoutException refused) {
-            boolean isLocked = refused instanceof WouldBlockException && isLockedByOther(entity, tx);
+            boolean isLocked = refused instanceof WouldBlockException && entities.stream().anyMatch(entity -> isLockedByOther(entity, tx));
             if (!isLocked && !(refused instanceof StoreUnavailableException && hasNoDatabase(node, tx))) {
-                context.violated(Invariant.APPEND, "an append to " + entity + " was refused: " + refused);
+                context.violated(Invariant.APPEND, "an append to " + entities + " was refused: " + refused);
             }
-            return Optional.empty();
+            return List.of();
         } finally {
             if (context.now() != startedAt || context.steps() != steps) {
                 Duration took = Duration.ofNanos(context.now() - startedAt);
-                context.violated(Invariant.APPEND, "an append to " + entity + " waited for " + took);
+                context.violated(Invariant.APPEND, "an append to " + entities + " waited for " + took);
             }
         }
     }

@@ -9,7 +9,7 @@ import dev.fanout.testkit.simulation.AwaitWorkload.CommittedAppend;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Simulates the application: runs interleaved transactions, appends through random processes, and commits or rolls
@@ -127,14 +127,16 @@ final class Application {
          * deadlocks.
          */
         private void append() {
-            Append append = randomAppend();
-            Optional<Appended> appended = checker.append(node, tx, append, Integer.toString(appends));
-            if (appended.isPresent()) {
-                written.add(new CommittedAppend(
-                        appended.get(),
-                        append.events().stream().map(event -> event.type()).toList()));
-                remainingAppends--;
-            } else if (++refusals > 5) {
+            boolean isBatch = context.options().has(Use.APPEND_ORDER) && context.random().nextInt(4) == 0;
+List<Append> batch = Stream.generate(this::randomAppend).limit(isBatch ? 2 + context.random().nextInt(2) : 1).toList();
+List<Appended> appended = checker.append(node, tx, batch, Integer.toString(appends));
+for (int i = 0; i < appended.size(); i++) {
+written.add(new CommittedAppend(appended.get(i), batch.get(i).events().stream().map(event -> event.type()).toList()));
+}
+if (!appended.isEmpty()) {
+remainingAppends--;
+} else if (isBatch || ++refusals > 5) {
+// a rejected batch may hold some of its locks
                 remainingAppends = 0;
                 rollback();
             }

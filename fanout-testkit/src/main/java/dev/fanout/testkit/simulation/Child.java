@@ -25,6 +25,8 @@ record Child(
     /** The child that declares a transaction per event. */
     static final String PER_EVENT = "singletable";
 
+static final String STRICT_PER_EVENT = "strictsingletable";
+
     /** The event type that filtering children accept. */
     static final String EVEN = "changed.even";
 
@@ -61,8 +63,11 @@ record Child(
     /** Added by {@link Use#DELAY_ROLLOUTS}. No release declares a shorter delay than this one. */
     static final Child REDELAYED = of("followups", ASSETS, Kind.PLAIN).withDelay(Duration.ofMillis(500));
 
-    static Child named(String name) {
-        return Stream.concat(ALL.stream(), Stream.of(REFILTERED, REDELAYED, QUEUE, TOTALS))
+    /** {@link Use#APPEND_ORDER} adds one of these. */
+static final List<Child> STRICT = List.of(of("stricttable", ASSETS, Kind.TRANSACTIONAL), of("strictsearch", ASSETS, Kind.PLAIN), of(STRICT_PER_EVENT, ASSETS, Kind.TRANSACTIONAL));
+
+static Child named(String name) {
+        return Stream.of(ALL, STRICT, List.of(REFILTERED, REDELAYED, QUEUE, TOTALS)).flatMap(List::stream)
                 .filter(child -> child.name().equals(name))
                 .findFirst()
                 .orElseThrow();
@@ -86,7 +91,15 @@ record Child(
         return kind != Kind.STREAM && kind != Kind.QUEUE;
     }
 
-    boolean isQueue() {
+    boolean isStrict() {
+return STRICT.contains(this);
+}
+
+boolean hasTransactionPerEvent() {
+return name.equals(PER_EVENT) || name.equals(STRICT_PER_EVENT);
+}
+
+boolean isQueue() {
         return kind == Kind.QUEUE;
     }
 

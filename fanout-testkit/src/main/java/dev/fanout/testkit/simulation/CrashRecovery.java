@@ -29,11 +29,13 @@ final class CrashRecovery {
     private final Store<MemoryTransaction> store;
     private final ViolationReporter violations;
     private final PendingPublications pending;
+private final OrderChecker order;
 
-    CrashRecovery(Store<MemoryTransaction> store, ViolationReporter violations, PendingPublications pending) {
+    CrashRecovery(Store<MemoryTransaction> store, ViolationReporter violations, PendingPublications pending, OrderChecker order) {
         this.store = store;
         this.violations = violations;
         this.pending = pending;
+this.order = order;
     }
 
     void restoreLeases(LeaseModel leaseModel) {
@@ -74,7 +76,8 @@ final class CrashRecovery {
                 attached.entityModel(undone.entry().entityNo())
                         .acknowledged
                         .remove(undone.entry().version());
-                undone.forwardedTo().ifPresent(stream -> pending.uncommitted(stream, undone.entry()));
+                order.undone(attached, undone.entry().id());
+undone.forwardedTo().ifPresent(stream -> pending.uncommitted(stream, undone.entry()));
             }
         }
 

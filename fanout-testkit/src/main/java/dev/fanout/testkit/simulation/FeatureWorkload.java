@@ -32,7 +32,8 @@ interface FeatureWorkload {
                 case FILTER_ROLLOUTS -> workloads.add(new FilterRolloutWorkload(context));
                 case DELAY_ROLLOUTS -> workloads.add(new DelayRolloutWorkload(context));
                 case DOCUMENT_CHANGES -> workloads.add(new DocumentChangeWorkload(context));
-                default -> {}
+                case APPEND_ORDER -> workloads.add(new OrderWorkload(context.options()));
+default -> {}
             }
         }
         return workloads;

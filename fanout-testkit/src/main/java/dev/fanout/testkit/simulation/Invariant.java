@@ -82,7 +82,13 @@ public enum Invariant {
     /** A graceful stop repeats nothing, and a fault at most two seconds of work beside the running calls. */
     REPEATS("a graceful stop repeats nothing, and a fault at most two seconds of work beside the running calls"),
     /** A call is interrupted if and only if it exceeds the handler timeout. */
-    HANDLER_TIMEOUT("a call is interrupted if and only if it exceeds the handler timeout");
+    HANDLER_TIMEOUT("a call is interrupted if and only if it exceeds the handler timeout"),
+    /**
+     * A child with one call at a time receives a tenant's events in append order, and passes only those that fail.
+     *
+     * @since 0.9.0
+     */
+    APPEND_ORDER("a child with one call at a time receives a tenant's events in append order, and passes only those that fail");
 
     private final String sentence;
 

@@ -36,6 +36,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +50,8 @@ final class Model {
     final LogModel logModel;
     final ErasureModel erasures = new ErasureModel();
     final DelayChecker delays;
+final AppendOrder appendOrder = new AppendOrder();
+final OrderChecker order;
     private final ViolationReporter violations;
     private final DatabaseClock clock;
     private final Trace trace;
@@ -60,8 +63,7 @@ final class Model {
 
     Model(
             ViolationReporter violations,
-            DatabaseClock clock,
-            Trace trace,
+            DatabaseClock clock, LongSupplier now, Trace trace,
             MemoryDatabase database,
             Predicate<Entry> isPruned) {
         this.violations = violations;
@@ -70,7 +72,8 @@ final class Model {
         this.logModel = new LogModel(violations);
         this.leaseModel = new LeaseModel(violations);
         this.delays = new DelayChecker(violations, clock);
-        this.pending = new PendingPublications(violations);
+        this.order = new OrderChecker(violations, appendOrder, logModel, leaseModel, now);
+this.pending = new PendingPublications(violations);
         this.effects = new TransactionalEffects(database, violations);
         this.deliveries = new DeliveryChecker(violations, leaseModel, clock, isPruned);
         this.checkpoints = new CheckpointChecker(violations);
@@ -80,6 +83,7 @@ final class Model {
 
     /** Records the appends of a committed transaction. */
     void committed(List<Appended> appends) {
+appendOrder.committed(appends);
         for (Appended append : appends) {
             for (String stream : new TreeSet<>(append.streams())) {
                 append.events()
@@ -279,7 +283,8 @@ final class Model {
             violations.violated(Invariant.EXACTLY_ONCE, applier + ": the effect of " + entry + " was committed twice");
         }
         deliveries.checkOrder(applier, applier.partition(checkpoint.partition()), entry);
-        acknowledged(applier, checkpoint.lease(), entry);
+        order.applied(applier, checkpoint.lease(), entry.id());
+acknowledged(applier, checkpoint.lease(), entry);
         boolean gateOnly = GateCommits.isGateCommit(checkpoint);
         long step = (gateOnly ? applier.partition(checkpoint.partition()).cursor : checkpoint.to()).step();
         applier.addEffect(new CommittedEffect(checkpoint.partition(), step, gateOnly, entry, forwardedTo));
@@ -369,7 +374,7 @@ final class Model {
     /** Reconciles the model with the database after a crash and restart. */
     void crashed(Store<MemoryTransaction> store) {
         changed(store, store.leases().survey().layout());
-        CrashRecovery recovery = new CrashRecovery(store, violations, pending);
+        CrashRecovery recovery = new CrashRecovery(store, violations, pending, order);
         recovery.restoreLeases(leaseModel);
         logModel.logs().forEach(recovery::rollBackLog);
         current().forEach(recovery::rollBackAttachment);

@@ -99,7 +99,7 @@ final class Node {
         spec = child.fromBeginning() ? spec.fromBeginning() : spec;
         spec = child.evenOnly() && !child.equals(Child.REFILTERED) ? spec.filter(Filter.type(Child.EVEN)) : spec;
         spec = child.latestOnly() ? spec.latestOnly() : spec;
-        spec = child.name().equals(Child.PER_EVENT) ? spec.transactionPerEvent() : spec;
+        spec = child.hasTransactionPerEvent() ? spec.transactionPerEvent() : spec;
         for (FeatureWorkload workload : context.workloads()) {
             spec = workload.child(this, child, spec);
         }

@@ -139,7 +139,11 @@ public record Options(
         if (all.contains(Use.DOCUMENT_CHANGES)) {
             needed.add(DocumentChangeWorkload.CHILD);
         }
-        if (all.contains(Use.TOTALS)) {
+        if (all.contains(Use.APPEND_ORDER)) {
+needed.add("table");
+needed.add(Child.STRICT.get(Math.floorMod(seed, Child.STRICT.size())).name());
+}
+if (all.contains(Use.TOTALS)) {
             needed.add(Child.TOTALS.name());
         }
         return new Options(

@@ -116,7 +116,7 @@ class SimulatedChild implements Projection, TransactionalProjection<MemoryTransa
             Outcome outcome = apply(new ProjectionCall(event, null, ownership));
             if (failsAsBatch && outcome instanceof Outcome.Failed failed) {
                 // the engine cannot determine which event failed
-                slab.forEach(member -> new ProjectionCall(member, null, ownership).fail());
+                slab.forEach(member -> new ProjectionCall(member, null, ownership).permitRepeat());
                 throw new IllegalStateException("the whole batch failed", failed.cause());
             }
             outcomes.add(outcome);
@@ -252,6 +252,13 @@ class SimulatedChild implements Projection, TransactionalProjection<MemoryTransa
         }
 
         void fail() {
+if (target != null && ownership != null) {
+context.model().order.failed(target, ownership.lease(), event.id());
+}
+permitRepeat();
+}
+
+void permitRepeat() {
             if (target != null && entry != null) {
                 target.failed(entry);
             } else if (target != null) {
@@ -261,11 +268,19 @@ class SimulatedChild implements Projection, TransactionalProjection<MemoryTransa
         }
 
         Outcome end(Outcome outcome) {
-            if (target == null || entry == null || ownership == null) {
-                return outcome;
-            }
-            if (!outcome.acknowledged()) {
-                fail();
+            if (target == null || ownership == null) {
+return outcome;
+}
+if (!outcome.acknowledged()) {
+context.model().order.failed(target, ownership.lease(), event.id());
+} else if (tx == null) {
+context.model().order.applied(target, ownership.lease(), event.id());
+}
+if (entry == null) {
+return outcome;
+}
+if (!outcome.acknowledged()) {
+permitRepeat();
             } else if (tx == null) {
                 reportConflict();
                 context.externalStores().apply(child, generation, event);

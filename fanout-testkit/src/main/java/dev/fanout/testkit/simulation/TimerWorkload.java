@@ -123,6 +123,7 @@ final class TimerWorkload implements FeatureWorkload {
         }
         if (choice < 4) {
             Appended appended = fanout.append(tx, append);
+            context.model().appendOrder.appended(appended);
             return () -> model.appended(appended, deletes);
         }
         Instant dueAt =

@@ -38,5 +38,11 @@ public enum Use {
     /** External stores report each repeated or late write as a version conflict, which must raise no problem. */
     VERSION_CONFLICTS,
     /** Projections take one event per call instead of a batch. */
-    ONE_EVENT_HANDLERS
+    ONE_EVENT_HANDLERS,
+    /**
+     * Streams keep each tenant's order, the application also appends batches, and a child has a strict order.
+     *
+     * @since 0.9.0
+     */
+    APPEND_ORDER
 }
