@@ -46,6 +46,34 @@ enum BrokenEngine {
             "= gate.parked() &&",
             "= false &&"),
 
+    RETRY_OVERTAKES(
+            "healthy events pass each other around a retry",
+            "dev.fanout.internal.dispatch.Dispatcher",
+            "target.ordered() && !sampling.isActive()",
+            "false",
+            Use.APPEND_ORDER),
+
+    REPLAY_BY_ENTITY(
+            "a rebuild replays entity by entity",
+            "dev.fanout.internal.rebuild.RebuildWorkerFactory",
+            "store.extension(OrderedHistory.class)",
+            "Optional.empty()",
+            Use.APPEND_ORDER),
+
+    BATCH_SORTED(
+            "a batch is written in lock order",
+            "dev.fanout.internal.append.BatchOrder",
+            "store.extension(OrderedBatches.class).isPresent()",
+            "false",
+            Use.APPEND_ORDER),
+
+    STRICT_ORDER_IGNORED(
+            "other entities pass a failing event despite a strict order",
+            "dev.fanout.internal.failure.FailurePolicy",
+            "child.isStrictOrder()",
+            "false",
+            Use.APPEND_ORDER),
+
     GATES_DROPPED(
             "a checkpoint stores only the gate of its last event",
             "dev.fanout.internal.dispatch.CheckpointContent",
@@ -405,6 +433,9 @@ enum BrokenEngine {
     boolean isExposedBy(String invariant) {
         if (flowProperty != null) {
             return invariant.contains(flowProperty);
+        }
+        if (feature == Use.APPEND_ORDER) {
+            return Invariant.APPEND_ORDER.sentence().equals(invariant);
         }
         return callBound == null || callBound.sentence().equals(invariant);
     }
