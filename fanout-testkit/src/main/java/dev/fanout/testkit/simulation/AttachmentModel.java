@@ -117,6 +117,9 @@ final class AttachmentModel {
         long highestAcknowledged;
 
         boolean wasParked;
+
+/** Whether the entity is parked. That can outlast its last parked event, and parks the events that arrive meanwhile. */
+boolean blocked;
     }
 
     AttachmentModel(Layout.Attachment attachment, Optional<Layout.Rebuilding> rebuild, ErasureModel erasures) {

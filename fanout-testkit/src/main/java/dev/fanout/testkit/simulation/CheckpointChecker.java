@@ -79,6 +79,7 @@ final class CheckpointChecker {
             entityModel.wasParked = true;
         }
         for (Blocked blocked : checkpoint.parking().blocked()) {
+attached.entityModel(blocked.entityNo()).blocked = true;
             if (!attached.entityModel(blocked.entityNo()).failed.contains(blocked.version())) {
                 violations.violated(
                         Invariant.PARKING,
@@ -107,6 +108,7 @@ final class CheckpointChecker {
             entityModel.discarded.add(parked.getKey());
         }
         unparked.clear();
+entityModel.blocked &= !freed.unblocked();
     }
 
     /** Checks every record that the cursor passed. Returns how many were deleted while unsettled. */

@@ -83,7 +83,8 @@ undone.forwardedTo().ifPresent(stream -> pending.uncommitted(stream, undone.entr
 
         attached.entities().forEach((entity, entityModel) -> {
             entityModel.gate = gates.getOrDefault(entity, Gate.OPEN).version();
-            restoreParked(attached, entity, entityModel);
+            entityModel.blocked = gates.getOrDefault(entity, Gate.OPEN).parked();
+restoreParked(attached, entity, entityModel);
         });
     }
 

@@ -101,7 +101,7 @@ final class OrderChecker {
         known.failing.clear(event.index());
         if (isFirst && isCovered(target, DeliveryChecker.partitionOf(lease))) {
             String later = known.passedBy.get(event.index());
-            if (later != null) {
+            if (later != null && !replacesFiltered(target, id)) {
                 violations.violated(Invariant.APPEND_ORDER, target + " applied " + event + " after " + later);
             }
             notePassed(target, attemptsOf(target, lease), event);
@@ -143,8 +143,8 @@ final class OrderChecker {
     private Map<EntityRef, Long> blockedVersions(AttachmentModel target) {
         Map<EntityRef, Long> blocked = new HashMap<>();
         target.entities().forEach((no, entityModel) -> {
-            if (!entityModel.parked.isEmpty()) {
-                logs.entity(no).ifPresent(entity -> blocked.put(entity, entityModel.parked.firstKey()));
+            if (entityModel.blocked || !entityModel.parked.isEmpty()) {
+                logs.entity(no).ifPresent(entity -> blocked.put(entity, entityModel.gate + 1));
             }
         });
         progressOf(target).failing.stream()
@@ -162,7 +162,12 @@ final class OrderChecker {
         });
     }
 
-    private boolean isWaiting(AttachmentModel target, Committed event) {
+    /** An erasure can deliver a tombstone in place of an event that the filter had rejected. */
+private boolean replacesFiltered(AttachmentModel target, UUID id) {
+return logs.anyLog(target.attachment.stream()).occurrencesOf(id).stream().anyMatch(entry -> !target.child.accepts(entry.type()) && target.mayFilterErased(entry));
+}
+
+private boolean isWaiting(AttachmentModel target, Committed event) {
         return logs.anyLog(target.attachment.stream()).entriesOf(event.entity()).stream()
                 .filter(entry -> entry.version() == event.version())
                 .anyMatch(entry -> !target.isSettled(entry) && (target.isBackfilled() || !target.hasPassed(entry)));
