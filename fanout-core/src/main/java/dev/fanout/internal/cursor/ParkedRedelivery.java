@@ -46,6 +46,7 @@ final class ParkedRedelivery {
     private final Window window;
     private final Dispatcher dispatcher;
     private final PageAdmission admission;
+private final WindowReader reader;
     private final Attachment attachment;
     private final Parked parked;
 
@@ -62,6 +63,9 @@ final class ParkedRedelivery {
         private Map<Long, Integer> attempts = Map.of();
         private @Nullable NewestParkedEventSearch search;
 
+/** The position of the next event, if it has to wait for the reader. */
+private long waitsAt;
+
         Execution(Request request) {
             this.request = request;
         }
@@ -72,12 +76,13 @@ final class ParkedRedelivery {
             CursorState cursor,
             Window window,
             Dispatcher dispatcher,
-            PageAdmission admission) {
+            PageAdmission admission, WindowReader reader) {
         this.partition = partition;
         this.cursor = cursor;
         this.window = window;
         this.dispatcher = dispatcher;
         this.admission = admission;
+this.reader = reader;
 
         this.attachment = partition.attachment();
         this.parked = partition.store().parked();
@@ -105,7 +110,7 @@ final class ParkedRedelivery {
 
     /** Returns whether a request may be new, or a page is done. */
     boolean hasWork() {
-        return requested.get() || executions.keySet().stream().anyMatch(entity -> !window.contains(entity));
+        return requested.get() || executions.entrySet().stream().anyMatch(one -> !window.contains(one.getKey()) && !reader.mustReadUpTo(one.getValue().waitsAt));
     }
 
     boolean isIdle() {
@@ -194,7 +199,8 @@ final class ParkedRedelivery {
             execution.attempts = request.wish() == Wish.REQUEUE ? parked.attempts(attachment, request) : Map.of();
         }
         Gate gate = cursor.gate(entity);
-        List<Slot> slots;
+        execution.waitsAt = 0;
+List<Slot> slots;
         if (request.wish() == Wish.DISCARD && events.get(0).event().version() <= request.upTo()) {
             slots = events.stream()
                     .filter(record -> record.event().version() <= request.upTo())
@@ -206,8 +212,11 @@ final class ParkedRedelivery {
             }
             slots = execution.search.next(
                     events, gate.version(), before -> parked.eventsBefore(attachment, entity, before, size, bytes));
-        } else {
-            slots = admission.filterParked(events);
+        } else if (reader.mustReadUpTo(events.get(0).position())) {
+execution.waitsAt = events.get(0).position();
+return;
+} else {
+slots = admission.filterParked(events.stream().takeWhile(record -> !reader.mustReadUpTo(record.position())).toList());
         }
         slots.forEach(slot -> slot.setHistory(request, execution.attempts.getOrDefault(slot.version(), 0)));
         window.admit(slots, Map.of(entity, gate));

@@ -95,7 +95,7 @@ public record PartitionDelivery<T>(
         var admission = new PageAdmission(partition, window, cursor, filter, discarded, tracker, new SkippedRecords());
         var reader =
                 new WindowReader(partition, log, cursor, window, dispatcher, tracker, admission, checkpointer::flush);
-        var redelivery = new ParkedRedelivery(partition, cursor, window, dispatcher, admission);
+        var redelivery = new ParkedRedelivery(partition, cursor, window, dispatcher, admission, reader);
 
         var pool = node.handlerTimes().poolLimiter().caller(name, handle::signal);
         var rates = spec.kind() == ChildSpec.Kind.QUEUE ? null : node.rateLimiter();

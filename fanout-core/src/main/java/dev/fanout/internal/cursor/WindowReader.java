@@ -15,6 +15,7 @@ import dev.fanout.internal.failure.RetryTracker;
 import dev.fanout.internal.log.PartitionReader;
 import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.spi.Cursors.Aside;
 import dev.fanout.spi.Log;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Parked;
@@ -138,7 +139,12 @@ final class WindowReader {
         return front <= cursor.position();
     }
 
-    /** Returns whether tenants share a slow handler, and must take turns. */
+    /** Returns whether an ordered child's parked event could pass unread records, as it can after a restart at the cursor. */
+boolean mustReadUpTo(long position) {
+return dispatcher.target().ordered() && position < Aside.OF_HISTORY && position > Math.max(front, cursor.position());
+}
+
+/** Returns whether tenants share a slow handler, and must take turns. */
     boolean isShared() {
         return hasTenants
                 && !retryTracker.policy().strictOrder()

@@ -6,6 +6,7 @@ import dev.fanout.internal.delivery.Disposition;
 import dev.fanout.internal.dispatch.EntityQueue.State;
 import dev.fanout.internal.failure.CallBudget.Turn;
 import dev.fanout.internal.log.MemoryBudget;
+import dev.fanout.spi.Cursors.Aside;
 import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Cursors.Freed;
@@ -173,7 +174,7 @@ public final class Window {
     /** Returns whether an entity's retry would pass a first attempt. An event that a rebuild has parked has no place in the log. */
     boolean overtakes(EntityQueue entity) {
         Slot next = entity.waiting.peek();
-        return next != null && next.order <= highestPosition && ready.hasBefore(entity.tenant, next.order);
+        return next != null && next.order <= Math.max(highestPosition, Aside.OF_HISTORY - 1) && ready.hasBefore(entity.tenant, next.order);
     }
 
     /** Holds each named tenant's events back from a position on, and returns the tenants that have no earlier one. */

@@ -47,6 +47,7 @@ class OrderAfterFailuresTest extends VirtualScene {
     private Settings settings = Settings.defaults();
     private Duration callTime = Duration.ZERO;
     private boolean throwing = true;
+    private int rejected = -1;
     private Fanout<MemoryTransaction> fanout;
 
     @Test
@@ -116,7 +117,28 @@ class OrderAfterFailuresTest extends VirtualScene {
         assertApplied(100, SECOND);
     }
 
-    static IntStream seeds() {
+    @ParameterizedTest
+@EnumSource
+void a_requeued_event_waits_until_a_new_owner_has_read_the_earlier_events(Mode mode) {
+settings = settings.slabRecords(8);
+rejected = 40;
+failuresLeft.putAll(Map.of(0, Integer.MAX_VALUE, rejected, Integer.MAX_VALUE));
+start(mode);
+publish(IntStream.rangeClosed(0, rejected).map(n -> n / rejected));
+time.pass(SECOND);
+fanout.children().pause("joined");
+time.pass(SECOND.multipliedBy(3));
+assertThat(fanout.children().parked("joined", 2)).hasSize(1);
+
+failuresLeft.clear();
+failed.clear();
+fanout.children().requeue("joined");
+fanout.children().resume("joined");
+
+assertApplied(41, MINUTE);
+}
+
+static IntStream seeds() {
         return IntStream.range(0, Integer.getInteger("fanout.seeds", 30));
     }
 
@@ -165,6 +187,9 @@ class OrderAfterFailuresTest extends VirtualScene {
             return Outcome.applied();
         }
         failed.add(number);
+if (number == rejected) {
+return Outcome.park("rejected");
+}
         if (throwing) {
             throw new IllegalStateException("not now");
         }
