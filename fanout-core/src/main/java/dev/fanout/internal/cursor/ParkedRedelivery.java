@@ -46,7 +46,7 @@ final class ParkedRedelivery {
     private final Window window;
     private final Dispatcher dispatcher;
     private final PageAdmission admission;
-private final WindowReader reader;
+    private final WindowReader reader;
     private final Attachment attachment;
     private final Parked parked;
 
@@ -63,8 +63,8 @@ private final WindowReader reader;
         private Map<Long, Integer> attempts = Map.of();
         private @Nullable NewestParkedEventSearch search;
 
-/** The position of the next event, if it has to wait for the reader. */
-private long waitsAt;
+        /** The position of the next event, if it has to wait for the reader. */
+        private long waitsAt;
 
         Execution(Request request) {
             this.request = request;
@@ -76,13 +76,14 @@ private long waitsAt;
             CursorState cursor,
             Window window,
             Dispatcher dispatcher,
-            PageAdmission admission, WindowReader reader) {
+            PageAdmission admission,
+            WindowReader reader) {
         this.partition = partition;
         this.cursor = cursor;
         this.window = window;
         this.dispatcher = dispatcher;
         this.admission = admission;
-this.reader = reader;
+        this.reader = reader;
 
         this.attachment = partition.attachment();
         this.parked = partition.store().parked();
@@ -110,7 +111,10 @@ this.reader = reader;
 
     /** Returns whether a request may be new, or a page is done. */
     boolean hasWork() {
-        return requested.get() || executions.entrySet().stream().anyMatch(one -> !window.contains(one.getKey()) && !reader.mustReadUpTo(one.getValue().waitsAt));
+        return requested.get()
+                || executions.entrySet().stream()
+                        .anyMatch(
+                                one -> !window.contains(one.getKey()) && !reader.mustReadUpTo(one.getValue().waitsAt));
     }
 
     boolean isIdle() {
@@ -200,7 +204,7 @@ this.reader = reader;
         }
         Gate gate = cursor.gate(entity);
         execution.waitsAt = 0;
-List<Slot> slots;
+        List<Slot> slots;
         if (request.wish() == Wish.DISCARD && events.get(0).event().version() <= request.upTo()) {
             slots = events.stream()
                     .filter(record -> record.event().version() <= request.upTo())
@@ -213,10 +217,12 @@ List<Slot> slots;
             slots = execution.search.next(
                     events, gate.version(), before -> parked.eventsBefore(attachment, entity, before, size, bytes));
         } else if (reader.mustReadUpTo(events.get(0).position())) {
-execution.waitsAt = events.get(0).position();
-return;
-} else {
-slots = admission.filterParked(events.stream().takeWhile(record -> !reader.mustReadUpTo(record.position())).toList());
+            execution.waitsAt = events.get(0).position();
+            return;
+        } else {
+            slots = admission.filterParked(events.stream()
+                    .takeWhile(record -> !reader.mustReadUpTo(record.position()))
+                    .toList());
         }
         slots.forEach(slot -> slot.setHistory(request, execution.attempts.getOrDefault(slot.version(), 0)));
         window.admit(slots, Map.of(entity, gate));

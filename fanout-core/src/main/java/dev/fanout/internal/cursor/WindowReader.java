@@ -140,11 +140,13 @@ final class WindowReader {
     }
 
     /** Returns whether an ordered child's parked event could pass unread records, as it can after a restart at the cursor. */
-boolean mustReadUpTo(long position) {
-return dispatcher.target().ordered() && position < Aside.OF_HISTORY && position > Math.max(front, cursor.position());
-}
+    boolean mustReadUpTo(long position) {
+        return dispatcher.target().ordered()
+                && position < Aside.OF_HISTORY
+                && position > Math.max(front, cursor.position());
+    }
 
-/** Returns whether tenants share a slow handler, and must take turns. */
+    /** Returns whether tenants share a slow handler, and must take turns. */
     boolean isShared() {
         return hasTenants
                 && !retryTracker.policy().strictOrder()

@@ -174,7 +174,9 @@ public final class Window {
     /** Returns whether an entity's retry would pass a first attempt. An event that a rebuild has parked has no place in the log. */
     boolean overtakes(EntityQueue entity) {
         Slot next = entity.waiting.peek();
-        return next != null && next.order <= Math.max(highestPosition, Aside.OF_HISTORY - 1) && ready.hasBefore(entity.tenant, next.order);
+        return next != null
+                && next.order <= Math.max(highestPosition, Aside.OF_HISTORY - 1)
+                && ready.hasBefore(entity.tenant, next.order);
     }
 
     /** Holds each named tenant's events back from a position on, and returns the tenants that have no earlier one. */

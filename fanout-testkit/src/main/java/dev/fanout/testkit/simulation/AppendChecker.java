@@ -38,19 +38,25 @@ final class AppendChecker {
     }
 
     /** Appends a batch, with one state for all its entities. Returns an empty list if the batch was rejected. */
-List<Appended> append(Node node, MemoryTransaction tx, List<Append> batch, String state) {
-List<EntityRef> entities = batch.stream().map(Append::entity).toList();
+    List<Appended> append(Node node, MemoryTransaction tx, List<Append> batch, String state) {
+        List<EntityRef> entities = batch.stream().map(Append::entity).toList();
         long startedAt = context.now();
         long steps = context.steps();
         try {
-            List<Appended> results = node.fanout().append(tx, batch.stream().map(append -> append.stateJson(state)).toList());
-for (Appended appended : results) {
-locked.put(appended.entity(), new PendingAppend(tx, new EntityState(appended.version(), state)));
-context.model().appendOrder.appended(appended);
-}
-return results;
+            List<Appended> results = node.fanout()
+                    .append(
+                            tx,
+                            batch.stream()
+                                    .map(append -> append.stateJson(state))
+                                    .toList());
+            for (Appended appended : results) {
+                locked.put(appended.entity(), new PendingAppend(tx, new EntityState(appended.version(), state)));
+                context.model().appendOrder.appended(appended);
+            }
+            return results;
         } catch (FanoutException refused) {
-            boolean isLocked = refused instanceof WouldBlockException && entities.stream().anyMatch(entity -> isLockedByOther(entity, tx));
+            boolean isLocked = refused instanceof WouldBlockException
+                    && entities.stream().anyMatch(entity -> isLockedByOther(entity, tx));
             if (!isLocked && !(refused instanceof StoreUnavailableException && hasNoDatabase(node, tx))) {
                 context.violated(Invariant.APPEND, "an append to " + entities + " was refused: " + refused);
             }

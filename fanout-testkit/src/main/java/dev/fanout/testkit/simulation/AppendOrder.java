@@ -20,10 +20,12 @@ final class AppendOrder {
     private long time;
 
     /** An event with its index in commit order. The times are logical, and a transaction's events share a commit time. */
-    record Committed(int index, EntityRef entity, long version, Set<String> streams, long appendedAt, long committedAt) {
+    record Committed(
+            int index, EntityRef entity, long version, Set<String> streams, long appendedAt, long committedAt) {
 
         boolean precedes(Committed other) {
-            return (committedAt < other.appendedAt || (committedAt == other.committedAt && appendedAt < other.appendedAt))
+            return (committedAt < other.appendedAt
+                            || (committedAt == other.committedAt && appendedAt < other.appendedAt))
                     && entity.tenant().equals(other.entity.tenant())
                     && streams.equals(other.streams);
         }
@@ -49,7 +51,8 @@ final class AppendOrder {
         for (Appended append : appends) {
             for (Appended.Id id : append.events()) {
                 long appendedAt = appendTimes.getOrDefault(id.event(), now);
-                Committed event = new Committed(events.size(), append.entity(), id.version(), append.streams(), appendedAt, now);
+                Committed event =
+                        new Committed(events.size(), append.entity(), id.version(), append.streams(), appendedAt, now);
                 events.add(event);
                 byId.put(id.event(), event);
             }

@@ -127,16 +127,23 @@ final class Application {
          * deadlocks.
          */
         private void append() {
-            boolean isBatch = context.options().has(Use.APPEND_ORDER) && context.random().nextInt(4) == 0;
-List<Append> batch = Stream.generate(this::randomAppend).limit(isBatch ? 2 + context.random().nextInt(2) : 1).toList();
-List<Appended> appended = checker.append(node, tx, batch, Integer.toString(appends));
-for (int i = 0; i < appended.size(); i++) {
-written.add(new CommittedAppend(appended.get(i), batch.get(i).events().stream().map(event -> event.type()).toList()));
-}
-if (!appended.isEmpty()) {
-remainingAppends--;
-} else if (isBatch || ++refusals > 5) {
-// a rejected batch may hold some of its locks
+            boolean isBatch =
+                    context.options().has(Use.APPEND_ORDER) && context.random().nextInt(4) == 0;
+            List<Append> batch = Stream.generate(this::randomAppend)
+                    .limit(isBatch ? 2 + context.random().nextInt(2) : 1)
+                    .toList();
+            List<Appended> appended = checker.append(node, tx, batch, Integer.toString(appends));
+            for (int i = 0; i < appended.size(); i++) {
+                written.add(new CommittedAppend(
+                        appended.get(i),
+                        batch.get(i).events().stream()
+                                .map(event -> event.type())
+                                .toList()));
+            }
+            if (!appended.isEmpty()) {
+                remainingAppends--;
+            } else if (isBatch || ++refusals > 5) {
+                // a rejected batch may hold some of its locks
                 remainingAppends = 0;
                 rollback();
             }

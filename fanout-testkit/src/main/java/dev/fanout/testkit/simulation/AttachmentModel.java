@@ -118,8 +118,8 @@ final class AttachmentModel {
 
         boolean wasParked;
 
-/** Whether the entity is parked. That can outlast its last parked event, and parks the events that arrive meanwhile. */
-boolean blocked;
+        /** Whether the entity is parked. That can outlast its last parked event, and parks the events that arrive meanwhile. */
+        boolean blocked;
     }
 
     AttachmentModel(Layout.Attachment attachment, Optional<Layout.Rebuilding> rebuild, ErasureModel erasures) {

@@ -79,7 +79,7 @@ final class CheckpointChecker {
             entityModel.wasParked = true;
         }
         for (Blocked blocked : checkpoint.parking().blocked()) {
-attached.entityModel(blocked.entityNo()).blocked = true;
+            attached.entityModel(blocked.entityNo()).blocked = true;
             if (!attached.entityModel(blocked.entityNo()).failed.contains(blocked.version())) {
                 violations.violated(
                         Invariant.PARKING,
@@ -108,7 +108,7 @@ attached.entityModel(blocked.entityNo()).blocked = true;
             entityModel.discarded.add(parked.getKey());
         }
         unparked.clear();
-entityModel.blocked &= !freed.unblocked();
+        entityModel.blocked &= !freed.unblocked();
     }
 
     /** Checks every record that the cursor passed. Returns how many were deleted while unsettled. */

@@ -25,7 +25,7 @@ record Child(
     /** The child that declares a transaction per event. */
     static final String PER_EVENT = "singletable";
 
-static final String STRICT_PER_EVENT = "strictsingletable";
+    static final String STRICT_PER_EVENT = "strictsingletable";
 
     /** The event type that filtering children accept. */
     static final String EVEN = "changed.even";
@@ -64,10 +64,14 @@ static final String STRICT_PER_EVENT = "strictsingletable";
     static final Child REDELAYED = of("followups", ASSETS, Kind.PLAIN).withDelay(Duration.ofMillis(500));
 
     /** {@link Use#APPEND_ORDER} adds one of these. */
-static final List<Child> STRICT = List.of(of("stricttable", ASSETS, Kind.TRANSACTIONAL), of("strictsearch", ASSETS, Kind.PLAIN), of(STRICT_PER_EVENT, ASSETS, Kind.TRANSACTIONAL));
+    static final List<Child> STRICT = List.of(
+            of("stricttable", ASSETS, Kind.TRANSACTIONAL),
+            of("strictsearch", ASSETS, Kind.PLAIN),
+            of(STRICT_PER_EVENT, ASSETS, Kind.TRANSACTIONAL));
 
-static Child named(String name) {
-        return Stream.of(ALL, STRICT, List.of(REFILTERED, REDELAYED, QUEUE, TOTALS)).flatMap(List::stream)
+    static Child named(String name) {
+        return Stream.of(ALL, STRICT, List.of(REFILTERED, REDELAYED, QUEUE, TOTALS))
+                .flatMap(List::stream)
                 .filter(child -> child.name().equals(name))
                 .findFirst()
                 .orElseThrow();
@@ -92,14 +96,14 @@ static Child named(String name) {
     }
 
     boolean isStrict() {
-return STRICT.contains(this);
-}
+        return STRICT.contains(this);
+    }
 
-boolean hasTransactionPerEvent() {
-return name.equals(PER_EVENT) || name.equals(STRICT_PER_EVENT);
-}
+    boolean hasTransactionPerEvent() {
+        return name.equals(PER_EVENT) || name.equals(STRICT_PER_EVENT);
+    }
 
-boolean isQueue() {
+    boolean isQueue() {
         return kind == Kind.QUEUE;
     }
 

@@ -29,13 +29,17 @@ final class CrashRecovery {
     private final Store<MemoryTransaction> store;
     private final ViolationReporter violations;
     private final PendingPublications pending;
-private final OrderChecker order;
+    private final OrderChecker order;
 
-    CrashRecovery(Store<MemoryTransaction> store, ViolationReporter violations, PendingPublications pending, OrderChecker order) {
+    CrashRecovery(
+            Store<MemoryTransaction> store,
+            ViolationReporter violations,
+            PendingPublications pending,
+            OrderChecker order) {
         this.store = store;
         this.violations = violations;
         this.pending = pending;
-this.order = order;
+        this.order = order;
     }
 
     void restoreLeases(LeaseModel leaseModel) {
@@ -77,14 +81,14 @@ this.order = order;
                         .acknowledged
                         .remove(undone.entry().version());
                 order.undone(attached, undone.entry().id());
-undone.forwardedTo().ifPresent(stream -> pending.uncommitted(stream, undone.entry()));
+                undone.forwardedTo().ifPresent(stream -> pending.uncommitted(stream, undone.entry()));
             }
         }
 
         attached.entities().forEach((entity, entityModel) -> {
             entityModel.gate = gates.getOrDefault(entity, Gate.OPEN).version();
             entityModel.blocked = gates.getOrDefault(entity, Gate.OPEN).parked();
-restoreParked(attached, entity, entityModel);
+            restoreParked(attached, entity, entityModel);
         });
     }
 

@@ -67,9 +67,9 @@ final class HistoryPolicyWorkload implements FeatureWorkload {
                 if (policies.isEmpty() || context.random().nextInt(6) == 0) {
                     HistoryPolicy policy = randomPolicy();
                     policies.add(policy);
-if (policy.equals(HistoryPolicy.latest())) {
-context.model().order.mayBeCompacted(stream);
-}
+                    if (policy.equals(HistoryPolicy.latest())) {
+                        context.model().order.mayBeCompacted(stream);
+                    }
                     context.tryRequest(() -> operator.fanout().rebuilds().setHistoryPolicy(stream, policy));
                 }
             }

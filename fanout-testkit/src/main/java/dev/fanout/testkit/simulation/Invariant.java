@@ -88,7 +88,8 @@ public enum Invariant {
      *
      * @since 0.9.0
      */
-    APPEND_ORDER("a child with one call at a time receives a tenant's events in append order, and passes only those that fail");
+    APPEND_ORDER(
+            "a child with one call at a time receives a tenant's events in append order, and passes only those that fail");
 
     private final String sentence;
 

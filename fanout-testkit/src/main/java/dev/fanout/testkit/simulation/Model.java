@@ -50,8 +50,8 @@ final class Model {
     final LogModel logModel;
     final ErasureModel erasures = new ErasureModel();
     final DelayChecker delays;
-final AppendOrder appendOrder = new AppendOrder();
-final OrderChecker order;
+    final AppendOrder appendOrder = new AppendOrder();
+    final OrderChecker order;
     private final ViolationReporter violations;
     private final DatabaseClock clock;
     private final Trace trace;
@@ -63,7 +63,9 @@ final OrderChecker order;
 
     Model(
             ViolationReporter violations,
-            DatabaseClock clock, LongSupplier now, Trace trace,
+            DatabaseClock clock,
+            LongSupplier now,
+            Trace trace,
             MemoryDatabase database,
             Predicate<Entry> isPruned) {
         this.violations = violations;
@@ -73,7 +75,7 @@ final OrderChecker order;
         this.leaseModel = new LeaseModel(violations);
         this.delays = new DelayChecker(violations, clock);
         this.order = new OrderChecker(violations, appendOrder, logModel, leaseModel, now);
-this.pending = new PendingPublications(violations);
+        this.pending = new PendingPublications(violations);
         this.effects = new TransactionalEffects(database, violations);
         this.deliveries = new DeliveryChecker(violations, leaseModel, clock, isPruned);
         this.checkpoints = new CheckpointChecker(violations);
@@ -83,7 +85,7 @@ this.pending = new PendingPublications(violations);
 
     /** Records the appends of a committed transaction. */
     void committed(List<Appended> appends) {
-appendOrder.committed(appends);
+        appendOrder.committed(appends);
         for (Appended append : appends) {
             for (String stream : new TreeSet<>(append.streams())) {
                 append.events()
@@ -284,7 +286,7 @@ appendOrder.committed(appends);
         }
         deliveries.checkOrder(applier, applier.partition(checkpoint.partition()), entry);
         order.applied(applier, checkpoint.lease(), entry.id());
-acknowledged(applier, checkpoint.lease(), entry);
+        acknowledged(applier, checkpoint.lease(), entry);
         boolean gateOnly = GateCommits.isGateCommit(checkpoint);
         long step = (gateOnly ? applier.partition(checkpoint.partition()).cursor : checkpoint.to()).step();
         applier.addEffect(new CommittedEffect(checkpoint.partition(), step, gateOnly, entry, forwardedTo));

@@ -140,10 +140,11 @@ public record Options(
             needed.add(DocumentChangeWorkload.CHILD);
         }
         if (all.contains(Use.APPEND_ORDER)) {
-needed.add("table");
-needed.add(Child.STRICT.get(Math.floorMod(seed, Child.STRICT.size())).name());
-}
-if (all.contains(Use.TOTALS)) {
+            needed.add("table");
+            needed.add(
+                    Child.STRICT.get(Math.floorMod(seed, Child.STRICT.size())).name());
+        }
+        if (all.contains(Use.TOTALS)) {
             needed.add(Child.TOTALS.name());
         }
         return new Options(

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
+import dev.fanout.ChildSpec.Kind;
 import dev.fanout.EntityRef;
 import dev.fanout.StreamSpec.Partitioner;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Lease;
-import dev.fanout.ChildSpec.Kind;
 import dev.fanout.testkit.simulation.AppendOrder.Committed;
 import dev.fanout.testkit.simulation.AttachmentModel.EntityModel;
 import dev.fanout.testkit.simulation.AttachmentModel.PartitionModel;
@@ -126,11 +126,13 @@ final class OrderChecker {
         boolean isOldest = true;
         for (int i = known.applied.nextClearBit(0); i < event.index(); i = known.applied.nextClearBit(i + 1)) {
             Committed earlier = order.get(i);
-            if (earlier.precedes(event) && earlier.version() < blockedFrom.getOrDefault(earlier.entity(), Long.MAX_VALUE)) {
+            if (earlier.precedes(event)
+                    && earlier.version() < blockedFrom.getOrDefault(earlier.entity(), Long.MAX_VALUE)) {
                 if (mayProbe) {
                     isOldest &= !isWaiting(target, earlier);
                 } else {
-                    known.passedBy.computeIfAbsent(i, first -> event + ", which passed it at " + Duration.ofNanos(now.getAsLong()));
+                    known.passedBy.computeIfAbsent(
+                            i, first -> event + ", which passed it at " + Duration.ofNanos(now.getAsLong()));
                 }
             }
         }
@@ -163,11 +165,12 @@ final class OrderChecker {
     }
 
     /** An erasure can deliver a tombstone in place of an event that the filter had rejected. */
-private boolean replacesFiltered(AttachmentModel target, UUID id) {
-return logs.anyLog(target.attachment.stream()).occurrencesOf(id).stream().anyMatch(entry -> !target.child.accepts(entry.type()) && target.mayFilterErased(entry));
-}
+    private boolean replacesFiltered(AttachmentModel target, UUID id) {
+        return logs.anyLog(target.attachment.stream()).occurrencesOf(id).stream()
+                .anyMatch(entry -> !target.child.accepts(entry.type()) && target.mayFilterErased(entry));
+    }
 
-private boolean isWaiting(AttachmentModel target, Committed event) {
+    private boolean isWaiting(AttachmentModel target, Committed event) {
         return logs.anyLog(target.attachment.stream()).entriesOf(event.entity()).stream()
                 .filter(entry -> entry.version() == event.version())
                 .anyMatch(entry -> !target.isSettled(entry) && (target.isBackfilled() || !target.hasPassed(entry)));
@@ -179,14 +182,16 @@ private boolean isWaiting(AttachmentModel target, Committed event) {
             return false;
         }
         PartitionModel partitionModel = target.partition(partition);
-        boolean mayReadHistory = target.isBackfilled() && partitionModel.cursor.position() == partitionModel.startPosition;
+        boolean mayReadHistory =
+                target.isBackfilled() && partitionModel.cursor.position() == partitionModel.startPosition;
         if (mayReadHistory && (child.kind() == Kind.SELF_GATED || compacted.contains(child.root()))) {
             return false;
         }
         Layout.Stream stream = logs.stream(target.attachment.stream());
         Layout.Stream root = logs.stream(logs.streamNo(child.root()));
         return keepsOrder(stream, partition)
-                && (root.no() == stream.no() || IntStream.range(0, root.partitions()).allMatch(any -> keepsOrder(root, any)));
+                && (root.no() == stream.no()
+                        || IntStream.range(0, root.partitions()).allMatch(any -> keepsOrder(root, any)));
     }
 
     /** Returns whether a partition has all events of its tenants between two repartitions. */

@@ -50,7 +50,9 @@ final class RetryScheduleWorkload implements FeatureWorkload {
 
     private boolean hasSchedule(Child child) {
         long seed = context.options().seed();
-        return child.isQueue() ? seed % 3 != 0 : !child.isStrict() && (child.name().hashCode() + seed) % 2 == 0;
+        return child.isQueue()
+                ? seed % 3 != 0
+                : !child.isStrict() && (child.name().hashCode() + seed) % 2 == 0;
     }
 
     /** Returns whether the endpoint of an event's entity is down. That holds for a changing fifth of the entities. */

@@ -252,13 +252,13 @@ class SimulatedChild implements Projection, TransactionalProjection<MemoryTransa
         }
 
         void fail() {
-if (target != null && ownership != null) {
-context.model().order.failed(target, ownership.lease(), event.id());
-}
-permitRepeat();
-}
+            if (target != null && ownership != null) {
+                context.model().order.failed(target, ownership.lease(), event.id());
+            }
+            permitRepeat();
+        }
 
-void permitRepeat() {
+        void permitRepeat() {
             if (target != null && entry != null) {
                 target.failed(entry);
             } else if (target != null) {
@@ -269,18 +269,18 @@ void permitRepeat() {
 
         Outcome end(Outcome outcome) {
             if (target == null || ownership == null) {
-return outcome;
-}
-if (!outcome.acknowledged()) {
-context.model().order.failed(target, ownership.lease(), event.id());
-} else if (tx == null) {
-context.model().order.applied(target, ownership.lease(), event.id());
-}
-if (entry == null) {
-return outcome;
-}
-if (!outcome.acknowledged()) {
-permitRepeat();
+                return outcome;
+            }
+            if (!outcome.acknowledged()) {
+                context.model().order.failed(target, ownership.lease(), event.id());
+            } else if (tx == null) {
+                context.model().order.applied(target, ownership.lease(), event.id());
+            }
+            if (entry == null) {
+                return outcome;
+            }
+            if (!outcome.acknowledged()) {
+                permitRepeat();
             } else if (tx == null) {
                 reportConflict();
                 context.externalStores().apply(child, generation, event);

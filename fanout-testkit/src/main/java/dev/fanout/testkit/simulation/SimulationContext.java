@@ -59,7 +59,8 @@ final class SimulationContext implements ViolationReporter {
         this.random = new Random(options.seed());
         this.clock = new DatabaseClock(this::now);
         this.database = MemoryDatabase.create(clock);
-        this.model = new Model(this, clock, this::now, trace, database, entry -> isPruned(entry.entity(), entry.version()));
+        this.model =
+                new Model(this, clock, this::now, trace, database, entry -> isPruned(entry.entity(), entry.version()));
         this.queueChecker = new QueueChecker(this, model, clock);
         this.workloads = FeatureWorkload.selected(this);
     }
@@ -305,6 +306,8 @@ final class SimulationContext implements ViolationReporter {
     /** Whether a child can never apply an event. A strict child is repaired when the faults stop, or it would never continue. */
     boolean isPoison(Child child, Event event) {
         long mixed = (event.id().getLeastSignificantBits() ^ child.name().hashCode()) * 0x9e3779b97f4a7c15L;
-        return options.has(Fault.POISON) && (injectingFaults || !child.isStrict()) && Math.floorMod(mixed >>> 20, 25) == 0;
+        return options.has(Fault.POISON)
+                && (injectingFaults || !child.isStrict())
+                && Math.floorMod(mixed >>> 20, 25) == 0;
     }
 }

@@ -118,27 +118,27 @@ class OrderAfterFailuresTest extends VirtualScene {
     }
 
     @ParameterizedTest
-@EnumSource
-void a_requeued_event_waits_until_a_new_owner_has_read_the_earlier_events(Mode mode) {
-settings = settings.slabRecords(8);
-rejected = 40;
-failuresLeft.putAll(Map.of(0, Integer.MAX_VALUE, rejected, Integer.MAX_VALUE));
-start(mode);
-publish(IntStream.rangeClosed(0, rejected).map(n -> n / rejected));
-time.pass(SECOND);
-fanout.children().pause("joined");
-time.pass(SECOND.multipliedBy(3));
-assertThat(fanout.children().parked("joined", 2)).hasSize(1);
+    @EnumSource
+    void a_requeued_event_waits_until_a_new_owner_has_read_the_earlier_events(Mode mode) {
+        settings = settings.slabRecords(8);
+        rejected = 40;
+        failuresLeft.putAll(Map.of(0, Integer.MAX_VALUE, rejected, Integer.MAX_VALUE));
+        start(mode);
+        publish(IntStream.rangeClosed(0, rejected).map(n -> n / rejected));
+        time.pass(SECOND);
+        fanout.children().pause("joined");
+        time.pass(SECOND.multipliedBy(3));
+        assertThat(fanout.children().parked("joined", 2)).hasSize(1);
 
-failuresLeft.clear();
-failed.clear();
-fanout.children().requeue("joined");
-fanout.children().resume("joined");
+        failuresLeft.clear();
+        failed.clear();
+        fanout.children().requeue("joined");
+        fanout.children().resume("joined");
 
-assertApplied(41, MINUTE);
-}
+        assertApplied(41, MINUTE);
+    }
 
-static IntStream seeds() {
+    static IntStream seeds() {
         return IntStream.range(0, Integer.getInteger("fanout.seeds", 30));
     }
 
@@ -187,9 +187,9 @@ static IntStream seeds() {
             return Outcome.applied();
         }
         failed.add(number);
-if (number == rejected) {
-return Outcome.park("rejected");
-}
+        if (number == rejected) {
+            return Outcome.park("rejected");
+        }
         if (throwing) {
             throw new IllegalStateException("not now");
         }
