@@ -133,6 +133,11 @@ class SimulatedChild implements Projection, TransactionalProjection<MemoryTransa
         long begun = process.nanoTime();
         Outcome outcome = apply(new ProjectionCall(event, tx, ownership));
         failIfTimedOut(begun, List.of(event), ownership);
+        boolean throwsFailure = tx != null && context.options().has(Use.APPEND_ORDER) && event.version() % 2 == 0;
+        if (throwsFailure && outcome instanceof Outcome.Failed failed) {
+            // unlike an outcome, an exception leaves open which event of the transaction is the cause
+            throw new IllegalStateException("the handler failed", failed.cause());
+        }
         return outcome;
     }
 

@@ -47,10 +47,10 @@ enum BrokenEngine {
             "= false &&"),
 
     RETRY_OVERTAKES(
-            "healthy events pass each other around a retry",
+            "a suspect passes the events that were rolled back with it",
             "dev.fanout.internal.dispatch.Dispatcher",
-            "target.ordered() && !sampling.isActive()",
-            "false",
+            "boolean isKnown = !result.failedAsWhole()",
+            "slot.order = -1; boolean isKnown = !result.failedAsWhole()",
             Use.APPEND_ORDER),
 
     REPLAY_BY_ENTITY(
@@ -201,7 +201,7 @@ enum BrokenEngine {
 
     REBUILD_AHEAD_OF_CURSOR(
             "a rebuild replays events that the cursor has yet to deliver",
-            "dev.fanout.internal.rebuild.ResumableHistoryLogAdapter",
+            "dev.fanout.internal.rebuild.EntityOrderSource",
             "!backfillCutoff.has(record)",
             "true",
             Use.REBUILDS),
@@ -412,6 +412,15 @@ enum BrokenEngine {
     boolean isUnusedBy(long seed) {
         if (flowProperty != null) {
             return !OneFlowPhase.exercises(seed, flowProperty, className.contains(".consumer."));
+        }
+        if (this == REPLAY_BY_ENTITY && !Options.drawn(seed).uses().contains(Use.REBUILDS)) {
+            return true;
+        }
+        if (this == RETRY_OVERTAKES && !Options.drawn(seed).faults().contains(Fault.FAILING_CHILDREN)) {
+            return true;
+        }
+        if (this == RETRY_OVERTAKES && !Options.drawn(seed).uses().contains(Use.ONE_EVENT_HANDLERS)) {
+            return true;
         }
         if (this == GATES_NOT_CONFIRMED) {
             Options options = Options.drawn(seed);
