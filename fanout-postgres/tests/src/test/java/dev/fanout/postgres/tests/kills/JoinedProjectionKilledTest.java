@@ -117,14 +117,13 @@ class JoinedProjectionKilledTest {
         assertEqualsModel(phase, child);
     }
 
-    /** Pauses for a multiple of each write's duration, so that the nodes also keep up on a slow machine. */
+    /** Pauses longer after each write, so that a slow machine does not also get a much longer history. */
     private FutureTask<Void> start(Writer writer, CountDownLatch stop) {
         FutureTask<Void> task = new FutureTask<>(() -> {
-            long pauseMillis;
+            long pauseMillis = 0;
             do {
-                long start = System.nanoTime();
                 writer.sales().write(client, writer.random());
-                pauseMillis = Math.min(1_000, 150 + 5 * TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
+                pauseMillis += 60;
             } while (!stop.await(pauseMillis, TimeUnit.MILLISECONDS));
             return null;
         });
