@@ -70,10 +70,10 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
         Objects.requireNonNull(child, "child");
         Set<Option> how = optionSet(options);
         Store<T> store = engine.requireOpen();
-        store.history()
-                .begin(new RebuildPlanner<>(
-                                store, engine.engineConfig(), engine.services().childRegistry())
-                        .order(child, how));
+        var planner = new RebuildPlanner<>(
+                store, engine.engineConfig(), engine.services().childRegistry());
+        store.history().begin(planner.order(child, how));
+        planner.expectOrder(child);
         engine.changed();
         return store.history().latest(child).orElseThrow();
     }

@@ -8,6 +8,7 @@ import dev.fanout.Inspectable;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.StartRefusedException;
+import dev.fanout.StreamSpec;
 import dev.fanout.UnknownChildException;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.DeclarationMapper;
@@ -18,8 +19,10 @@ import dev.fanout.internal.topology.ProjectionCapabilities;
 import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Layout;
+import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.Upstream;
+import dev.fanout.spi.internal.OrderedHistory;
 import dev.fanout.spi.internal.Timers;
 import dev.fanout.spi.internal.engine.ManagedStore;
 import java.util.List;
@@ -173,5 +176,27 @@ public record RebuildPlanner<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
 
     private static StartRefusedException refused(ChildSpec<?> child, String why) {
         return new StartRefusedException("child '" + child.name() + "' is not rebuilt: " + why);
+    }
+
+    /** Returns empty where live delivery has no order across entities, the child needs none, or the history lacks it. */
+    Optional<OrderedHistory> orderedHistory(ChildSpec<T> child, Attachment attachment, Layout layout) {
+        Layout.Stream stream = layout.stream(attachment.stream()).orElseThrow();
+        boolean ordered = child.concurrency() == 1
+                && !child.isLatestOnly()
+                && child.kind() != ChildSpec.Kind.SELF_GATED
+                && (stream.currentSet().size() == 1 || stream.partitioner() == StreamSpec.Partitioner.TENANT)
+                && !CompactedStreams.read(store).keepsOnlyLatest(layout, attachment);
+        return ordered ? store.extension(OrderedHistory.class) : Optional.empty();
+    }
+
+    /** Marks a rebuild that has just begun, so that its result says if a node of release 0.8 replays all of it by entity. */
+    public void expectOrder(String child) {
+        Layout layout = store.leases().survey().layout();
+        childRegistry
+                .find(child)
+                .flatMap(spec -> layout.attachment(child).flatMap(attached -> orderedHistory(spec, attached, layout)))
+                .ifPresent(history -> layout.rebuilds().stream()
+                        .filter(rebuild -> rebuild.child().equals(child))
+                        .forEach(history::expectOrder));
     }
 }

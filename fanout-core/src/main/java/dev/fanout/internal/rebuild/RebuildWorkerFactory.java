@@ -8,7 +8,6 @@ import dev.fanout.Inspectable;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Rebuild;
-import dev.fanout.StreamSpec;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.internal.append.PartitionFunction;
 import dev.fanout.internal.cluster.Resource;
@@ -44,7 +43,6 @@ import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.FailureFacts.Failure;
 import dev.fanout.spi.internal.IncompleteRebuilds;
-import dev.fanout.spi.internal.OrderedHistory;
 import dev.fanout.spi.internal.ProblemKind;
 import dev.fanout.spi.internal.TimerProblems;
 import dev.fanout.spi.internal.engine.ManagedStore;
@@ -101,7 +99,11 @@ public record RebuildWorkerFactory<T>(
     }
 
     private Optional<ManagedStore> managedStore(ChildSpec<T> child) {
-        return new RebuildPlanner<>(store, engineConfig, childRegistry).managedStore(child);
+        return planner().managedStore(child);
+    }
+
+    private RebuildPlanner<T> planner() {
+        return new RebuildPlanner<>(store, engineConfig, childRegistry);
     }
 
     private Worker backfillThenCursor(
@@ -122,7 +124,8 @@ public record RebuildWorkerFactory<T>(
                             UpstreamChain.requireComplete(child.spec(), engineConfig, childRegistry, layout.get());
                     return new PartitionBackfill<>(
                             backfillTarget(lease, child, rebuild, upstreamChain, layout.get()),
-                            orderedHistory(child.spec(), attachment, layout.get())
+                            planner()
+                                    .orderedHistory(child.spec(), attachment, layout.get())
                                     .orElse(null),
                             store,
                             childRuntime.forBackfill(
@@ -146,17 +149,6 @@ public record RebuildWorkerFactory<T>(
                                 new Failed(attachment.no(), child.partition().partition(), FailureText.full(failure)),
                                 FailurePolicy.kindOf(Outcome.failed(failure)),
                                 null)));
-    }
-
-    /** Returns empty where live delivery has no order across entities, the child needs none, or the history lacks it. */
-    private Optional<OrderedHistory> orderedHistory(ChildSpec<T> child, Attachment attachment, Layout layout) {
-        Layout.Stream stream = layout.stream(attachment.stream()).orElseThrow();
-        boolean ordered = child.concurrency() == 1
-                && !child.isLatestOnly()
-                && child.kind() != ChildSpec.Kind.SELF_GATED
-                && (stream.currentSet().size() == 1 || stream.partitioner() == StreamSpec.Partitioner.TENANT)
-                && !CompactedStreams.read(store).keepsOnlyLatest(layout, attachment);
-        return ordered ? store.extension(OrderedHistory.class) : Optional.empty();
     }
 
     /** Reads the serving generation from the store. A detached child has one too. */
@@ -347,7 +339,8 @@ public record RebuildWorkerFactory<T>(
                     .orElseThrow();
             int partitions = layout.stream(serving.stream()).orElseThrow().partitions();
             long older = EventsBeforeAttachment.lacksUpTo(store, layout, serving);
-            Replay replay = orderedHistory(child, serving, layout)
+            Replay replay = planner()
+                    .orderedHistory(child, serving, layout)
                     .map(history -> history.isUnordered(rebuild) ? Replay.UNORDERED : Replay.IN_APPEND_ORDER)
                     .orElse(Replay.BY_ENTITY);
             return new GenerationComparison(

@@ -300,6 +300,20 @@ class AppendOrderReplayTest {
     }
 
     @Test
+    void a_rebuild_that_only_a_reader_by_entity_runs_is_reported() throws Exception {
+        start(builder(s -> s).child(CHILD, c -> view(c).concurrency(2)));
+        append("c", "i", "c");
+        drain();
+        fanout.close();
+        try (Fanout<Connection> newer = builder(s -> s).child(CHILD, this::view).build()) {
+            newer.rebuilds().start(CHILD);
+        }
+        start(builder(s -> s).child(CHILD, c -> view(c).concurrency(2)));
+
+        assertThat(result().cause()).contains(OrderedHistory.UNORDERED);
+    }
+
+    @Test
     void a_self_gated_child_is_replayed_by_entity_without_a_report() throws Exception {
         start(builder(s -> s).child(CHILD, c -> c.of("sales").selfGated(new View(0))));
         append("c", "i", "c");
