@@ -4,7 +4,6 @@ package dev.fanout.internal.rebuild;
 import dev.fanout.EntityRef;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.History;
 import dev.fanout.spi.History.Numbered;
 import dev.fanout.spi.Layout.Attachment;
@@ -29,7 +28,7 @@ import java.util.stream.IntStream;
  * either generation; otherwise the result is inconclusive and the entity is omitted. An entity that the serving child
  * has parked is known to be behind, and does not count either.
  * <p>A child that replays in append order may join entities, so an event can change any entity of its tenant. The checks
- * wait for the drill's generation to catch up. If it cannot, as behind a failing event, they omit the affected tenants.
+ * wait for the drill's generation to catch up. If it cannot, as behind a failing event, the findings say so.
  */
 public final class GenerationComparison {
 
@@ -60,12 +59,13 @@ public final class GenerationComparison {
     private long compared;
     private int rechecks;
     private int waits;
+    private boolean inTransit;
 
     /** How the drill's generation was filled. */
     public enum Replay {
         BY_ENTITY,
         IN_APPEND_ORDER,
-        /** By entity, although the child may rely on the append order. A difference then proves nothing. */
+        /** By entity, although the child may rely on the append order. */
         UNORDERED
     }
 
@@ -158,7 +158,7 @@ public final class GenerationComparison {
         }
         int all = unequal.size();
         for (int at = 0; at < partitions; at++) {
-            removeMoving(unequal, new StreamPartition(serving.stream(), at), from[at]);
+            removeMoving(unequal.keySet(), new StreamPartition(serving.stream(), at), from[at]);
         }
         if (all > unequal.size()) {
             LOG.warn(
@@ -172,31 +172,15 @@ public final class GenerationComparison {
         suspects.clear();
     }
 
-    private void removeMoving(Map<Long, EntityRef> entities, StreamPartition partition, long from) {
+    private void removeMoving(Set<Long> entities, StreamPartition partition, long from) {
         List<LogRecord> due =
                 log.read(partition, from, PAGE, BYTES, serving.delay()).records();
         while (!due.isEmpty() && !entities.isEmpty()) {
             due.forEach(record -> entities.remove(record.entityNo()));
-            if (replay == Replay.IN_APPEND_ORDER) {
-                Set<String> tenants = tenantsWithApplied(due);
-                int at = partition.partition();
-                if (from < began[at] || position(serving, at) == began[at]) {
-                    entities.values().removeIf(entity -> tenants.contains(entity.tenant()));
-                }
-            }
+            inTransit = true;
             long position = due.get(due.size() - 1).position() + 1;
             due = log.read(partition, position, PAGE, BYTES, serving.delay()).records();
         }
-    }
-
-    private Set<String> tenantsWithApplied(List<LogRecord> records) {
-        Map<Long, Gate> gates = cursors.gates(
-                serving, records.stream().map(LogRecord::entityNo).distinct().toList());
-        return records.stream()
-                .filter(record -> record.event().version()
-                        <= gates.getOrDefault(record.entityNo(), Gate.OPEN).version())
-                .map(record -> record.event().entity().tenant())
-                .collect(Collectors.toSet());
     }
 
     private long position(Attachment attachment, int partition) {
@@ -216,20 +200,19 @@ public final class GenerationComparison {
         }
         String names =
                 differing.stream().limit(MAX_LISTED).map(EntityRef::toString).collect(Collectors.joining(", "));
+        String caveat = "";
         if (replay == Replay.UNORDERED) {
-            LOG.warn(
-                    "the drill of child={} was unordered, and ignores {} entities that differ: {}",
-                    serving.child(),
-                    differing.size(),
-                    names);
-            return Optional.empty();
+            caveat = "; if the projection joins entities, the order of the replay may be the cause";
+        } else if (replay == Replay.IN_APPEND_ORDER && inTransit) {
+            caveat = "; if the projection joins entities, events that are still being delivered may be the cause";
         }
         return Optional.of(String.format(
                 Locale.ROOT,
-                "%,d of %,d entities differ from their history: %s%s",
+                "%,d of %,d entities differ from their history: %s%s%s",
                 differing.size(),
                 compared,
                 names,
-                differing.size() > MAX_LISTED ? ", .." : ""));
+                differing.size() > MAX_LISTED ? ", .." : "",
+                caveat));
     }
 }

@@ -84,6 +84,11 @@ public final class RebuildCoordinator implements Worker {
         /** Returns why the new generation is not the one that this process declares, or empty. */
         Optional<String> switchRefusal() throws Exception;
 
+        /** Returns whether the serving generation still waits for {@link PendingReplays}. */
+        default boolean awaitsReplays() {
+            return false;
+        }
+
         /** Drops a generation. The coordinator retries after a failure. */
         void drop(int generation) throws Exception;
 
@@ -212,6 +217,11 @@ public final class RebuildCoordinator implements Worker {
                 }
                 reset();
             }
+            case FILLING -> {
+                if (rebuild.form() == Rebuild.Form.IN_PLACE && store.awaitsReplays()) {
+                    return NextStep.after(POLL_INTERVAL);
+                }
+            }
             case COMPARING -> {
                 if (!isCompared()) {
                     return NextStep.after(WHILE_COMPARING);
@@ -222,7 +232,7 @@ public final class RebuildCoordinator implements Worker {
                     waited = true;
                     return NextStep.after(longestLease.get());
                 }
-                if (store.isInUse()) {
+                if (store.isInUse() || store.awaitsReplays()) {
                     return NextStep.after(POLL_INTERVAL);
                 }
                 drop();

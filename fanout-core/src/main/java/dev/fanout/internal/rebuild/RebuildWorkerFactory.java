@@ -228,6 +228,7 @@ public record RebuildWorkerFactory<T>(
         private final ChildSpec<T> child;
         private final Rebuilding rebuild;
         private final Layout layout;
+        private @Nullable List<PendingReplays> pendingReplays;
 
         ProjectionStore(ChildSpec<T> child, Rebuilding rebuild, Layout layout) {
             this.child = child;
@@ -295,6 +296,27 @@ public record RebuildWorkerFactory<T>(
         @Override
         public boolean isInUse() {
             return revokedLeaseTracker.has(child.name());
+        }
+
+        @Override
+        public boolean awaitsReplays() {
+            if (pendingReplays == null) {
+                pendingReplays = layout.attachment(child.name()).stream()
+                        .filter(serving -> serving.no() == rebuild.attachment())
+                        .filter(serving ->
+                                planner().orderedHistory(child, serving, layout).isPresent())
+                        .flatMap(serving -> partitions(serving, layout).stream()
+                                .map(partition -> new PendingReplays(
+                                        store,
+                                        rebuild,
+                                        serving,
+                                        partition,
+                                        engineConfig.settings().handlerTimeout())))
+                        .toList();
+            }
+            pendingReplays =
+                    pendingReplays.stream().filter(PendingReplays::remain).toList();
+            return !pendingReplays.isEmpty();
         }
 
         @Override

@@ -12,6 +12,8 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
+import dev.fanout.FanoutListener;
+import dev.fanout.Filter;
 import dev.fanout.HistoryPolicy;
 import dev.fanout.Inspectable;
 import dev.fanout.Outcome;
@@ -232,7 +234,7 @@ class AppendOrderReplayTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void a_drill_does_not_blame_a_store_that_joins_entities(boolean failing) throws Exception {
+    void a_drill_of_a_joining_store_reports_differences_only_behind_a_failing_event(boolean failing) throws Exception {
         start();
         append("c", "i", "c");
         drain();
@@ -240,7 +242,53 @@ class AppendOrderReplayTest {
         append("d", "j");
         awaitGate("j", 1);
 
-        assertThat(drill()).isEmpty();
+        assertThat(drill().orElse("")).matches(failing ? "2 of 2 entities differ.*still being delivered.*" : "");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"INCOMPLETE", "BESIDE"})
+    void a_rebuild_waits_for_the_events_that_had_passed_a_failing_one(Option option) throws Exception {
+        passFailingEvent();
+        CountDownLatch reports = new CountDownLatch(option == Option.BESIDE ? 6 : 3);
+        handler = event -> {
+            if (name(event).equals("j1")) {
+                reports.await();
+            }
+            return name(event).equals("d1") ? FAILED : Outcome.applied();
+        };
+        start(builder(s -> s).child(CHILD, this::view).listener(new FanoutListener() {
+            @Override
+            public void rebuilding(Rebuild progress) {
+                if (progress.applied() > 0 && !progress.state().isOver()) {
+                    reports.countDown();
+                }
+            }
+        }));
+
+        rebuild(option);
+
+        assertThat(applied(option == Option.BESIDE ? 1 : 0)).containsExactly("c1", "j1");
+    }
+
+    @Test
+    void a_rebuild_ends_if_the_events_that_had_passed_a_failing_one_are_now_filtered() throws Exception {
+        passFailingEvent();
+        start(builder(s -> s)
+                .settings(Engines.BRISK.attempts(1_000).handlerTimeout(Duration.ofSeconds(2)))
+                .child(CHILD, c -> view(c).filter(Filter.type("other"))));
+
+        assertThat(rebuild().parked()).isZero();
+        assertThat(applied(0)).isEmpty();
+    }
+
+    private void passFailingEvent() throws Exception {
+        start();
+        fail("d1", FAILED);
+        append("c");
+        fanout.inTransaction(tx -> fanout.append(tx, Append.to("customer", "d").event("other", null)));
+        append("j");
+        awaitGate("j", 1);
+        fanout.close();
     }
 
     @Test
@@ -269,9 +317,11 @@ class AppendOrderReplayTest {
         Rebuild result = rebuild(option);
 
         assertThat(applied(option == Option.INCOMPLETE ? 0 : 1)).containsExactly("d1", "j1", "d2", "c1", "c3", "i1");
-        assertThat(result.cause()).contains(OrderedHistory.UNORDERED);
+        assertThat(result.cause().orElseThrow())
+                .matches((option == Option.DRILL ? "4 of 4 entities differ.*order of the replay.*" : "")
+                        + OrderedHistory.UNORDERED);
         assertThat(result.examined()).isEqualTo(result.total());
-        assertThat(fanout.children().list()).noneMatch(child -> child.needsRebuild());
+        assertThat(fanout.children().list()).allMatch(child -> child.needsRebuild() == (option == Option.DRILL));
     }
 
     /** With two calls at a time, a node reads and checkpoints as release 0.8 does. */
