@@ -175,7 +175,7 @@ public final class Window {
     boolean overtakes(EntityQueue entity) {
         Slot next = entity.waiting.peek();
         return next != null
-                && next.order <= Math.max(highestPosition, Aside.OF_HISTORY - 1)
+                && next.order < Aside.OF_HISTORY
                 && ready.hasBefore(entity.tenant, next.order);
     }
 

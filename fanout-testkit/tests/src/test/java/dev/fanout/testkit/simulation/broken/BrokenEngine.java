@@ -55,7 +55,7 @@ enum BrokenEngine {
 
     REPLAY_BY_ENTITY(
             "a rebuild replays entity by entity",
-            "dev.fanout.internal.rebuild.RebuildWorkerFactory",
+            "dev.fanout.internal.rebuild.RebuildPlanner",
             "store.extension(OrderedHistory.class)",
             "Optional.empty()",
             Use.APPEND_ORDER),
