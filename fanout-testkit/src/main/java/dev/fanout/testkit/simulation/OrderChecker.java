@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /**
  * Checks {@link Invariant#APPEND_ORDER}. When a child first applies an event, the checker notes the preceding events that the
@@ -104,7 +105,9 @@ final class OrderChecker {
             if (later != null && !replacesFiltered(target, id)) {
                 violations.violated(Invariant.APPEND_ORDER, target + " applied " + event + " after " + later);
             }
-            notePassed(target, attemptsOf(target, lease), event);
+            if (!fillsHole(target, id)) {
+                notePassed(target, attemptsOf(target, lease), event);
+            }
         }
     }
 
@@ -164,10 +167,21 @@ final class OrderChecker {
         });
     }
 
-    /** An erasure can deliver a tombstone in place of an event that the filter had rejected. */
+    /** An event that the filter had rejected can arrive after all: as an erasure's tombstone, or once a deploy widens the filter. */
     private boolean replacesFiltered(AttachmentModel target, UUID id) {
         return logs.anyLog(target.attachment.stream()).occurrencesOf(id).stream()
-                .anyMatch(entry -> !target.child.accepts(entry.type()) && target.mayFilterErased(entry));
+                .anyMatch(entry -> (!target.child.accepts(entry.type()) && target.mayFilterErased(entry))
+                        || (target.child.equals(Child.REFILTERED)
+                                && entry.type().equals(Child.ODD)));
+    }
+
+    /** A rebuild replays an event whose record was deleted from the middle of the log. The cursor reports that damage. */
+    private boolean fillsHole(AttachmentModel target, UUID id) {
+        return target.isBackfilled()
+                && logs.anyLog(target.attachment.stream()).occurrencesOf(id).stream()
+                        .anyMatch(entry -> entry.log().wasRemoved(entry.position())
+                                && LongStream.range(0, entry.position())
+                                        .anyMatch(at -> !entry.log().wasRemoved(at)));
     }
 
     private boolean isWaiting(AttachmentModel target, Committed event) {

@@ -2,7 +2,6 @@
 package dev.fanout.spring.boot.internal.append;
 
 import dev.fanout.EntityRef;
-import dev.fanout.spi.Appends.EntityAppend;
 import dev.fanout.spi.internal.engine.DirectAppends.Prepared;
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -12,9 +11,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,8 +21,6 @@ final class PendingEvents {
 
     private record Node(
             Prepared event, long totalBytes, @Nullable Node previous) {}
-
-    private record TenantStream(String tenant, int stream) {}
 
     // The keys are weak because Spring does not report the release of a savepoint.
     private final Map<Object, @Nullable Node> savepoints = new WeakHashMap<>();
@@ -45,23 +39,11 @@ final class PendingEvents {
         last = new Node(event, event.bytes() + (last == null ? 0 : last.totalBytes()), last);
     }
 
-    /** Selects the events that a batch must not overtake: those of its entities, and of its tenants on the same stream. */
-    static Predicate<EntityAppend> precedes(List<EntityAppend> batch) {
-        Set<EntityRef> entities = batch.stream().map(EntityAppend::entity).collect(Collectors.toSet());
-        Set<TenantStream> streams =
-                batch.stream().flatMap(PendingEvents::streams).collect(Collectors.toSet());
-        return event -> entities.contains(event.entity()) || streams(event).anyMatch(streams::contains);
-    }
-
-    private static Stream<TenantStream> streams(EntityAppend append) {
-        return append.events().get(0).routes().stream()
-                .map(route -> new TenantStream(append.entity().tenant(), route.stream()));
-    }
-
-    /** Writes all events if any meets the condition. */
-    void writeIfAny(Predicate<EntityAppend> condition) {
+    /** Writes the events if the batch would otherwise overtake an event of one of its entities. */
+    void writeBefore(List<EntityRef> batch) {
+        Set<EntityRef> entities = Set.copyOf(batch);
         for (Node node = last; node != null; node = node.previous()) {
-            if (condition.test(node.event().append())) {
+            if (entities.contains(node.event().append().entity())) {
                 write();
                 return;
             }
@@ -76,7 +58,7 @@ final class PendingEvents {
         }
         if (!events.isEmpty()) {
             Node unwritten = last;
-            last = null; // The store calls writeIfAny for this write too.
+            last = null; // The store calls writeBefore for this write too.
             try {
                 writer.accept(events);
             } catch (RuntimeException | Error e) {
