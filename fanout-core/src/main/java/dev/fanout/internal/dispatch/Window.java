@@ -174,9 +174,7 @@ public final class Window {
     /** Returns whether an entity's retry would pass a first attempt. An event that a rebuild has parked has no place in the log. */
     boolean overtakes(EntityQueue entity) {
         Slot next = entity.waiting.peek();
-        return next != null
-                && next.order < Aside.OF_HISTORY
-                && ready.hasBefore(entity.tenant, next.order);
+        return next != null && next.order < Aside.OF_HISTORY && ready.hasBefore(entity.tenant, next.order);
     }
 
     /** Holds each named tenant's events back from a position on, and returns the tenants that have no earlier one. */

@@ -34,8 +34,11 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -195,17 +198,17 @@ class PublishAtCommitTest {
     }
 
     @Test
-    @SuppressWarnings("unchecked")
-    void a_direct_append_follows_the_published_events_of_its_stream() {
-        Fanout<Connection> fanout = context.getBean(Fanout.class);
+    @ExtendWith(OutputCaptureExtension.class)
+    void a_direct_append_locks_no_published_entity_and_warns_once_that_it_goes_first(CapturedOutput log) {
+        EventAppender appender = context.getBean(EventAppender.class);
         tx.executeWithoutResult(status -> {
-            publish("turn-5", 0);
-            context.getBean(EventAppender.class).append(sold("default", "turn-4"));
-            publish("turn-3", 0);
-            jdbc.execute((Connection connection) -> fanout.append(connection, sold("default", "turn-2")));
             publish("turn-1", 0);
+            for (String id : List.of("turn-2", "turn-3")) {
+                appender.append(Append.to("receipt", id).publish("products").event("issued", new Sold(id, 0)));
+            }
         });
-        assertThat(idsInHistory("turn-%")).containsExactly("turn-5", "turn-4", "turn-3", "turn-2", "turn-1");
+        assertThat(idsInHistory("turn-%")).containsExactly("turn-2", "turn-3", "turn-1");
+        assertThat(log).containsOnlyOnce("'receipt' precedes an event of 'product'");
     }
 
     @Test

@@ -12,10 +12,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -122,23 +120,24 @@ public final class LiveTransaction implements TransactionSynchronization, Priori
 
     /** Returns the unwritten events of an appender. Several contexts can share a transaction manager. */
     PendingEvents pending(EventAppender appender, Supplier<PendingEvents> empty) {
-        registration.beforeAppend(batch -> writeIfAny(PendingEvents.precedes(batch)));
+        registration.beforeAppend(batch -> {
+            writeBefore(batch.stream().map(EntityAppend::entity).toList());
+            if (!isSuspended()) {
+                pending.values().forEach(events -> events.warnIfOvertakenBy(batch));
+            }
+        });
         return pending.computeIfAbsent(appender, key -> empty.get());
     }
 
-    /** Writes the pending events if any belongs to these entities. */
+    /** Writes nothing while suspended, when {@link #connection} belongs to another transaction. */
     void writeBefore(List<EntityRef> entities) {
-        if (!pending.isEmpty()) {
-            Set<EntityRef> distinct = Set.copyOf(entities);
-            writeIfAny(event -> distinct.contains(event.entity()));
+        if (!isSuspended()) {
+            pending.values().forEach(events -> events.writeBefore(entities));
         }
     }
 
-    /** Writes nothing while suspended, when {@link #connection} belongs to another transaction. */
-    private void writeIfAny(Predicate<EntityAppend> condition) {
-        if (holder.equals(TransactionSynchronizationManager.getResource(dataSource))) {
-            pending.values().forEach(events -> events.writeIfAny(condition));
-        }
+    private boolean isSuspended() {
+        return !holder.equals(TransactionSynchronizationManager.getResource(dataSource));
     }
 
     /**
