@@ -129,6 +129,9 @@ public final class PostgresStore implements Store<Connection> {
     /** The socket timeout of the private pool. Long, because the application's statements may run on that pool too. */
     private static final Duration SOCKET_TIMEOUT = Duration.ofMinutes(1);
 
+    /** Replaces {@link #SOCKET_TIMEOUT} in a reset, which deletes whole tables. Finite in case the network fails. */
+    private static final Duration RESET_TIMEOUT = Duration.ofHours(1);
+
     private final SystemPlatform platform = SystemPlatform.create("worker");
     private final @Nullable HikariDataSource ownPool;
     private final StoreOpener storeOpener;
@@ -237,7 +240,8 @@ public final class PostgresStore implements Store<Connection> {
 
     /**
      * Creates a store with a private pool of four connections, which is closed with the store. Unless the URL overrides
-     * them, {@code connectTimeout} and {@code loginTimeout} are five seconds and {@code socketTimeout} is one minute.
+     * them, {@code connectTimeout} and {@code loginTimeout} are five seconds and {@code socketTimeout} is one minute,
+     * or one hour in the reset of a transactional projection.
      *
      * @param url a PostgreSQL JDBC URL; add {@code targetServerType=primary} if it names several hosts
      * @param user the database user
@@ -362,7 +366,13 @@ public final class PostgresStore implements Store<Connection> {
 
     @Override
     public void resetProjection(Appends.Work<Connection, ?> reset) throws Exception {
-        cursors.reset(reset);
+        cursors.reset(tx -> {
+            if (ownPool != null && !ownPool.getJdbcUrl().matches(".*[?&]socketTimeout=.*")) {
+                // Also covers the commit, which checks deferred constraints. The pool restores its own timeout.
+                tx.setNetworkTimeout(Runnable::run, Math.toIntExact(RESET_TIMEOUT.toMillis()));
+            }
+            return reset.in(tx);
+        });
     }
 
     @Override

@@ -9,6 +9,7 @@ import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.runtime.Throwables;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.History;
@@ -17,6 +18,7 @@ import dev.fanout.spi.Lease;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.internal.OrderedHistory;
 import dev.fanout.spi.internal.RebuildProblems;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -268,7 +270,7 @@ public final class RebuildCoordinator implements Worker {
         try {
             store.reset();
         } catch (Throwable failure) {
-            history.blame(lease, rebuild, RESET_FAILED + FailureText.full(failure));
+            history.blame(lease, rebuild, RESET_FAILED + describe(failure));
             throw failure;
         }
     }
@@ -279,10 +281,23 @@ public final class RebuildCoordinator implements Worker {
         } catch (Throwable failure) {
             // A drill's cause holds its findings, and must not be overwritten.
             if (rebuild.form() != Rebuild.Form.DRILL) {
-                history.blame(lease, rebuild, "copy " + rebuild.generation() + DROP_FAILED + FailureText.full(failure));
+                history.blame(lease, rebuild, "copy " + rebuild.generation() + DROP_FAILED + describe(failure));
             }
             throw failure;
         }
+    }
+
+    /** Names the setting behind a timeout of the PostgreSQL driver, whose own message is only "Read timed out". */
+    private static String describe(Throwable failure) {
+        boolean inDriver = false;
+        for (Throwable link : Throwables.chain(failure)) {
+            if (inDriver && link instanceof SocketTimeoutException) {
+                return "PostgreSQL did not answer in time (if a statement needs longer, raise socketTimeout, in seconds,"
+                        + " in the JDBC URL): " + FailureText.full(failure);
+            }
+            inDriver = link.getClass().getName().startsWith("org.postgresql.");
+        }
+        return FailureText.full(failure);
     }
 
     private boolean isCompared() throws Exception {
