@@ -35,6 +35,7 @@ import dev.fanout.spi.internal.FailureFacts.Failure;
 import dev.fanout.spi.internal.FailureFacts.Kind;
 import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.spi.internal.RebuildProblems;
 import dev.fanout.spi.internal.ScheduledRetries;
 import dev.fanout.spi.internal.ScheduledRetries.Waiting;
 import java.time.Duration;
@@ -48,7 +49,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Explains the status of children. It queries the store only for a child that fails, is late, is rebuilt or has parked events. */
+/** Explains the status of children. It queries the store only for a child that fails, is late, is incomplete or has parked events. */
 final class ChildProblemFinder {
 
     /** The number of children for which the cause of a parked entity is read. Each costs a query. */
@@ -216,6 +217,9 @@ final class ChildProblemFinder {
         boolean inPlace = isRebuiltInPlace(child);
         boolean backfilling = inPlace || child.attachment().isCopy();
         Optional<String> stalled = child.rebuild().flatMap(RebuildCoordinator::failure);
+        if (inPlace && stalled.isPresent()) {
+            return Optional.of(RebuildProblems.resetFailing(child.name(), firstLine(stalled.get())));
+        }
         String name = child.attachment().declared();
         return stalled.or(() -> backfilling && !child.attachment().paused() ? child.currentFailure() : Optional.empty())
                 .map(cause -> ProblemKind.REBUILD_FAILING.problem(
@@ -506,6 +510,12 @@ final class ChildProblemFinder {
                         .orElse(
                                 "it may lack events for one of these reasons: a release or service with another filter passed them, "
                                         + "its store was emptied, the database was restored, or a rebuild was cancelled or forced");
+        if (store.history()
+                .latest(name)
+                .filter(last -> last.form() == Rebuild.Form.IN_PLACE && last.state() == Rebuild.State.CANCELLED)
+                .isPresent()) {
+            cause += ". Its last rebuild was cancelled: " + RebuildProblems.AFTER_CANCEL;
+        }
         ProblemKind kind = lost > 0 ? ProblemKind.LOST_RECORDS : ProblemKind.NEEDS_REBUILD;
         if (Set.of("STREAM", "QUEUE").contains(child.attachment().kind())
                 || live.stream().anyMatch(node -> Announcements.lacksReset(node, name))) {

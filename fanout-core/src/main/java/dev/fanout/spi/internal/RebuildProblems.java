@@ -15,6 +15,10 @@ public final class RebuildProblems {
     /** Starts the cause of a blocked switch that cannot be forced. */
     public static final String WRONG_GENERATION = "not switching: the new generation ";
 
+    /** The damage of cancelling a rebuild in place, even before its reset: the start has discarded the child's progress. */
+    public static final String AFTER_CANCEL = "until another rebuild ends, the store lacks any events that were parked,"
+            + " and may hold recent events twice";
+
     private RebuildProblems() {}
 
     /** Returns the problem of an attachment whose derived store has changed its id. */
@@ -28,6 +32,19 @@ public final class RebuildProblems {
                 serving
                         ? "Rebuild the child. If it is being rebuilt in place, rebuild it again."
                         : "Cancel the rebuild, and start it again.");
+    }
+
+    /** Returns the problem of a rebuild in place that cannot empty the derived store. */
+    public static Problem resetFailing(String child, String cause) {
+        return ProblemKind.REBUILD_FAILING.problem(
+                true,
+                child,
+                "the rebuild of " + child + " is failing, and delivery has stopped",
+                cause,
+                "Fix the cause, or deploy a corrected reset(); the rebuild retries by itself, and delivery resumes."
+                        + " Events that were parked are no longer listed: the rebuild delivers them from the history,"
+                        + " with replayed() true unless it repeats side effects. `fanout rebuild --cancel " + child
+                        + "` resumes delivery at once, but " + AFTER_CANCEL + ".");
     }
 
     /** Returns the problem of a blue/green rebuild that does not switch. */
