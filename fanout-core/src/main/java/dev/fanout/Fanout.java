@@ -19,6 +19,7 @@ import dev.fanout.internal.admin.TimerScheduler;
 import dev.fanout.internal.append.AppendPlan;
 import dev.fanout.internal.append.BatchOrder;
 import dev.fanout.internal.append.FanoutInterceptorChain;
+import dev.fanout.internal.delivery.ReplayAppendDetector;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.internal.runtime.FailureText;
@@ -212,6 +213,11 @@ public final class Fanout<T> implements AutoCloseable {
 
     private List<Appended> write(T tx, AppendPlan plan) {
         List<Appended> appended = plan.appended(BatchOrder.append(engine.store(), tx, plan.appends()));
+        for (int i = 0; i < appended.size(); i++) {
+            if (!appended.get(i).repeated()) {
+                ReplayAppendDetector.appended(plan.appends().get(i));
+            }
+        }
         engine.appended(false);
         return appended;
     }

@@ -11,6 +11,7 @@ import dev.fanout.internal.delivery.ExternalDelivery;
 import dev.fanout.internal.delivery.ForeignVersionDetector;
 import dev.fanout.internal.delivery.OwnedPartition;
 import dev.fanout.internal.delivery.ProjectionInvoker;
+import dev.fanout.internal.delivery.ReplayAppendDetector;
 import dev.fanout.internal.delivery.TimeSlice;
 import dev.fanout.internal.delivery.TransactionalDelivery;
 import dev.fanout.internal.dispatch.CallSizePolicy;
@@ -30,6 +31,7 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.GateCommits;
+import dev.fanout.spi.internal.engine.PeriodicWork;
 import java.time.Duration;
 import java.util.Objects;
 
@@ -84,6 +86,12 @@ public record PartitionDelivery<T>(
             dispatcher.conflicted();
             reporter.conflicted();
         });
+        // The children with periodic work maintain documents, and append only what has changed.
+        if (mode.callsProjection()
+                && store.store() != null
+                && child.periodicWork().equals(PeriodicWork.NONE)) {
+            delivery = new ReplayAppendDetector(delivery, attachment.declared(), store.store());
+        }
         var scheduler = new CheckpointScheduler(name, node, handle::signal);
         var checkpointer = new CursorCheckpointer(
                 partition, mode, window, cursor, log, scheduler, reporter, delivery::beforeCheckpoint);

@@ -150,6 +150,12 @@ public enum ProblemKind {
             `CHILD@N` for a later generation.
             Remedy: Append the entities' current state and rebuild again, or call `fanout.resolve(kind, subject)`
             if the child needs none of it."""),
+    REPLAY_APPENDED(Rule.ADVICE, """
+            A child appended or published an event for a [replayed](rebuild.md#side-effects) one. Other children
+            receive it as new, and may repeat emails or payments. The warning does not expire.
+            Remedy: Skip the append when `event.replayed()` is true, or give it an idempotency key, which protects
+            only events that were first appended with it. Check the receivers for duplicates, then run `fanout resolve
+            replay_appended CHILD`."""),
     SWITCH_BLOCKED(Rule.RUNTIME_WARNING, """
             The old generation keeps serving, because a blue/green switch would lose events or their effects.
             Remedy: [Requeue, cancel or force the switch](rebuild.md#when-the-switch-is-blocked)."""),
