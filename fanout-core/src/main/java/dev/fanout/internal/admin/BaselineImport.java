@@ -13,6 +13,7 @@ import dev.fanout.VersionConflictException;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.spi.Appends;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.internal.HistoryPolicies;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BaselineImport<T> {
 
-    static final String TYPE = "fanout.baseline";
+    static final String TYPE = HistoryPolicies.BASELINE_TYPE;
     private static final int ROWS = 500;
 
     private final Engine<T> engine;

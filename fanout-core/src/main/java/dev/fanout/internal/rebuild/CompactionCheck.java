@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports a backfill that may lack what the policy {@code latest} has pruned.
+ * Reports a backfill that may lack what the policy {@code latest} has pruned, or what {@link HistoryGaps#findUnrouted} finds.
  *
  * <p>That policy assumes that an entity's newest event replaces the earlier ones. For one child this holds if the child
  * applies an event after the {@link Gap}, or if it could have received only events of the same type. It fails if the
@@ -89,6 +89,13 @@ final class CompactionCheck {
                     .missingBefore(store.leases().survey().layout(), target.attachment())
                     .map(before -> "the history policy 'latest' has pruned events before " + before
                             + ", and the child's stream now has another policy, which cannot bring them back")
+                    .orElse(null);
+        }
+        // The answer covers the whole stream, so only one partition asks.
+        if (finding == null
+                && target.rebuild().form() != Rebuild.Form.DRILL
+                && target.partition().partition() == target.set().first()) {
+            this.finding = HistoryGaps.findUnrouted(store, target.stream(), filter, upcasters)
                     .orElse(null);
         }
     }

@@ -3,15 +3,18 @@ package dev.fanout.internal.rebuild;
 
 import dev.fanout.HistoryPolicy;
 import dev.fanout.internal.retention.HistoryRules;
+import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.topology.UpstreamChain;
+import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.HistoryPolicies;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
-/** Determines whether pruning keeps a rebuild from reproducing a child's store. */
+/** Determines whether pruning or a changed stream keeps a rebuild from reproducing a child's store. */
 final class HistoryGaps {
 
     private HistoryGaps() {}
@@ -38,6 +41,27 @@ final class HistoryGaps {
                             + " filter rejects or that it has missed");
         }
         return Optional.empty();
+    }
+
+    /**
+     * Describes the events that the filter accepts, but that were appended before the stream had their entity type. An
+     * explicit {@code publish} can look the same, so the result is a warning and never refuses a rebuild.
+     */
+    static Optional<String> findUnrouted(Store<?> store, int stream, ChildFilter filter, Upcasters upcasters) {
+        List<String> types = HistoryPolicies.of(store).stream()
+                .flatMap(policies -> policies.unrouted(stream).stream())
+                .flatMap(found -> store.log().event(found.entity(), found.version()).stream())
+                .map(upcasters::finalType)
+                .filter(filter::passesType)
+                .distinct()
+                .sorted()
+                .limit(10)
+                .toList();
+        return types.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        "events such as " + types + " went only to other streams before the child's stream got their"
+                                + " entity type, and a rebuild replays only the events of its own stream");
     }
 
     private static boolean lacksAppliedEvents(Store<?> store, Layout layout, String child) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spi.internal;
 
+import dev.fanout.EntityRef;
 import dev.fanout.HistoryPolicy;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
@@ -24,6 +25,9 @@ public interface HistoryPolicies {
     /** Begins the entity id of an event that has no id of its own. {@link #prune} may delete the entity with that event. */
     String GENERATED_ID_PREFIX = "fanout-unordered-";
 
+    /** The entity type under which a baseline import stores its progress. */
+    String BASELINE_TYPE = "fanout.baseline";
+
     /** Returns a store's policies, or empty if it does not support them. */
     static Optional<HistoryPolicies> of(Store<?> store) {
         return store.extension(HistoryPolicies.class);
@@ -45,6 +49,20 @@ public interface HistoryPolicies {
 
     /** Returns whether the last event that a child applied is gone for any entity. May read all its gates. */
     boolean lacksAppliedEvents(Attachment child);
+
+    /** Identifies an event that {@link #unrouted} has found. */
+    record Unrouted(EntityRef entity, long version) {}
+
+    /**
+     * Finds events that a stream lacks because it got their entity type later. The time of that change is not stored, so an
+     * event counts if it precedes the type's first event in the stream, and went to a stream that has the type or was deleted.
+     *
+     * <p>Omits deleted entities, and those whose state has reached the stream: they have an event in it from before the end
+     * of the last baseline import, or from any time under the policy {@code latest}.
+     *
+     * @return the first such event of each entity type and event type
+     */
+    List<Unrouted> unrouted(int stream);
 
     /**
      * The last range of an entity's versions that is gone although a later event of a stream remains.

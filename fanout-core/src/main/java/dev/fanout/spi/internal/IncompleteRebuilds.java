@@ -7,7 +7,7 @@ import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Store;
 
 /**
- * Reports a derived store that a rebuild filled without pruned events that it may need. The subject is the store's
+ * Reports a derived store that a rebuild filled without events that it may need. The subject is the store's
  * generation, so the report outlives a switch or a reattachment, and ends when that generation is emptied or dropped.
  */
 public final class IncompleteRebuilds {
@@ -27,7 +27,8 @@ public final class IncompleteRebuilds {
                 subject(rebuild.child(), rebuild.generation()),
                 "the rebuilt store may lack data: " + reason,
                 "Append the entities' current state, for example with importBaseline, and rebuild " + rebuild.child()
-                        + " again. If it needs none of the pruned events, call fanout.resolve(kind, subject).");
+                        + " again. Use a new event type, which handlers with side effects ignore."
+                        + " If the child needs none of the missing events, call fanout.resolve(kind, subject).");
         store.distances().report(problem, ProblemKind.UNTIL_RESOLVED);
     }
 

@@ -68,6 +68,8 @@ class LifecycleTest {
                                 .await("store", Node.PATIENCE, progress -> {})
                                 .map(Rebuild::state))
                         .contains(Rebuild.State.DONE);
+                assertThat(next.fanout.rebuilds().latest("store").flatMap(Rebuild::cause))
+                        .isEmpty();
                 next.applied();
                 assertThat(Node.stored(database)).isEqualTo(expected);
                 assertThat(database.number("select count(*) from fanout.event where payload ->> 'name' = 'product 1'"))

@@ -1,17 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.EntityRef;
 import dev.fanout.HistoryPolicy;
+import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.internal.HistoryPolicies;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Implements {@link HistoryPolicies} in memory. */
 class MemoryHistoryPolicies implements HistoryPolicies {
@@ -40,6 +44,45 @@ class MemoryHistoryPolicies implements HistoryPolicies {
     @Override
     public Map<Integer, Instant> compacted() {
         return connection.read(tables.rebuilds::compacted);
+    }
+
+    @Override
+    public List<Unrouted> unrouted(int stream) {
+        return connection.read(() -> {
+            Layout layout = tables.layout.layout();
+            Set<String> awaited = new HashSet<>(
+                    layout.stream(stream).map(Layout.Stream::entityTypes).orElse(Set.of()));
+            List<EventRow> events = tables.entities.inserted(0, Integer.MAX_VALUE);
+            long stateBefore = HistoryPolicy.latest()
+                            .equals(tables.layout.historyPolicies().get(stream))
+                    ? Long.MAX_VALUE
+                    : EventRow.last(events.stream()
+                            .filter(event -> event.entity().type().equals(BASELINE_TYPE))
+                            .toList());
+            Map<List<String>, Unrouted> found = new LinkedHashMap<>();
+            for (EventRow event : events) {
+                EntityRef entity = event.entity();
+                if (event.streams().contains(stream)) {
+                    awaited.remove(entity.type());
+                } else if (awaited.contains(entity.type())
+                        && mayBeRoutedByType(event, layout)
+                        && !tables.entities.row(entity).orElseThrow().deleted()
+                        && tables.entities.history(entity).stream()
+                                .noneMatch(later -> later.streams().contains(stream) && later.seq() < stateBefore)) {
+                    found.putIfAbsent(
+                            List.of(entity.type(), event.facts().type()), new Unrouted(entity, event.version()));
+                }
+            }
+            return List.copyOf(found.values());
+        });
+    }
+
+    private static boolean mayBeRoutedByType(EventRow event, Layout layout) {
+        return event.streams().stream()
+                .anyMatch(no -> layout.stream(no)
+                        .map(other ->
+                                other.entityTypes().contains(event.entity().type()))
+                        .orElse(true));
     }
 
     @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.rebuild;
 
+import dev.fanout.EntityRef;
 import dev.fanout.HistoryPolicy;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
@@ -17,6 +18,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
@@ -81,6 +83,25 @@ class PostgresHistoryPolicies implements HistoryPolicies {
                 }
             }
             return streams;
+        });
+    }
+
+    @Override
+    public List<Unrouted> unrouted(int stream) {
+        return runner.withLongTimeout("finding events that a stream lacks", connection -> {
+            try (NamedStatement call = sql.prepare(connection, "rebuild/find-unrouted-events")) {
+                call.add(stream);
+                call.add(EntityRef.DEFAULT_TENANT);
+                call.add(BASELINE_TYPE);
+                List<Unrouted> found = new ArrayList<>();
+                try (ResultSet row = call.executeQuery()) {
+                    while (row.next()) {
+                        found.add(new Unrouted(
+                                new EntityRef(row.getString(1), row.getString(2), row.getString(3)), row.getLong(4)));
+                    }
+                }
+                return found;
+            }
         });
     }
 
