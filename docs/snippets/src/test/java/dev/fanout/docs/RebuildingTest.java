@@ -10,6 +10,7 @@ import dev.fanout.Baseline;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
+import dev.fanout.Filter;
 import dev.fanout.Inspectable;
 import dev.fanout.Outcome;
 import dev.fanout.Progress;
@@ -31,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -158,6 +160,7 @@ class RebuildingTest {
         return fanout.rebuilds().await("names", SOON, progress -> {}).orElseThrow();
     }
 
+    // snippet: baseline-rows
     static final class AssetRows implements Baseline<Connection> {
 
         @Override
@@ -175,6 +178,45 @@ class RebuildingTest {
             }
             return rows;
         }
+    }
+    // end
+
+    @Test
+    void an_import_with_its_own_event_type_sends_no_mail() throws Exception {
+        database.execute("drop table if exists asset");
+        database.execute("create table asset as select 'old' as id, 'Old' as name");
+        List<String> indexed = new CopyOnWriteArrayList<>();
+        List<String> mailed = new CopyOnWriteArrayList<>();
+        Projection search = recording(indexed);
+        Projection mailer = recording(mailed);
+        try (HikariDataSource dataSource = database.pool(6)) {
+            var builder = Fanout.builder(PostgresStore.of(dataSource)).stream("assets", s -> s.entities("asset"));
+            // snippet: baseline-import
+            builder.child("search", c -> c.of("assets").projection(search));
+            builder.child(
+                    "mail",
+                    c -> c.of("assets").filter(Filter.type("asset.created")).projection(mailer));
+            Fanout<Connection> fanout = builder.build();
+            fanout.rebuilds().importBaseline("existing-assets", new AssetRows(), ProgressBar.on(System.err));
+            // end
+            try (fanout) {
+                fanout.start();
+                fanout.inTransaction(
+                        tx -> fanout.append(tx, Append.to("asset", "new").event("asset.created", "New")));
+                await().atMost(SOON).until(() -> indexed.contains("new") && mailed.contains("new"));
+            }
+        } finally {
+            database.execute("drop table asset");
+        }
+        assertThat(indexed).containsExactly("old", "new");
+        assertThat(mailed).containsExactly("new");
+    }
+
+    private static Projection recording(List<String> ids) {
+        return event -> {
+            ids.add(event.entity().id());
+            return Outcome.applied();
+        };
     }
 
     @Test
