@@ -66,7 +66,14 @@ record CursorFailures(
                     1,
                     redelivery.executedRequest(culprit.record().entityNo()));
         } else {
-            OptionalInt poisonAfter = retries.countFailure(culprit, outcome, window.ready(), redelivery.isSealed());
+            OptionalInt poisonAfter =
+                    retries.countFailure(failed.call(), culprit, outcome, window.ready(), redelivery.isSealed());
+            if (retries.mayBePoisonInHistory(outcome)
+                    && (poisonAfter.isPresent() || !failed.call().isRetry())) {
+                // The back-off would need hours for thousands of poison events. In an outage, the page limits these
+                // calls.
+                dispatcher.resumeAfter(failed.call());
+            }
             if (poisonAfter.isPresent()) {
                 parking.park(failed, culprit, poisonAfter.getAsInt(), 0);
             } else {

@@ -20,6 +20,7 @@ import dev.fanout.internal.dispatch.SkippedRecords;
 import dev.fanout.internal.dispatch.Window;
 import dev.fanout.internal.failure.CallBudget;
 import dev.fanout.internal.failure.FailurePolicy;
+import dev.fanout.internal.failure.PoisonEvidence;
 import dev.fanout.internal.failure.RetryTracker;
 import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
@@ -48,8 +49,14 @@ public record PartitionDelivery<T>(
         ChildRuntime<T> child,
         CursorContext node) {
 
-    /** Creates the worker. A rebuild passes a cache and retry settings of its own. */
+    /** Creates a worker that reads the log. */
     public CursorWorker createWorker(LogCache logCache, Settings settings, WorkerHandle handle) {
+        return createWorker(logCache, settings, handle, (record, failure, attempts) -> false);
+    }
+
+    /** Creates the worker. A rebuild passes a cache, retry settings and evidence of its own. */
+    public CursorWorker createWorker(
+            LogCache logCache, Settings settings, WorkerHandle handle, PoisonEvidence evidence) {
         ChildSpec<T> spec = child.spec();
         String name = attachment.child();
         int number = source.partition();
@@ -69,7 +76,7 @@ public record PartitionDelivery<T>(
 
         var backoff = new Backoff(node.platform(), settings.retryBackoff(), settings.retryBackoffCap());
         var tracker = new RetryTracker(child.childHealth(), settings, backoff, FailurePolicy.of(spec, settings));
-        var retries = new PendingRetries(partition, tracker, backoff, reporter);
+        var retries = new PendingRetries(partition, tracker, backoff, reporter, evidence);
         var window = new Window(node.memoryBudget(), mode.target().threads(), spec.isLatestOnly());
         var crashGuard = new CrashGuard(partition, mode, window, timeout, spec.isStrictOrder(), node.runningSuspect());
         boolean startsSlowly = mode.callsProjection() && !child.periodicWork().limitsItsCalls();

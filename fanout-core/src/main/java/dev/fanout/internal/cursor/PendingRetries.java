@@ -3,13 +3,16 @@ package dev.fanout.internal.cursor;
 
 import dev.fanout.Outcome;
 import dev.fanout.internal.delivery.OwnedPartition;
+import dev.fanout.internal.dispatch.Call;
 import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.internal.failure.ChildHealth;
 import dev.fanout.internal.failure.FailurePolicy;
+import dev.fanout.internal.failure.PoisonEvidence;
 import dev.fanout.internal.failure.RetryTracker;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spi.LogRecord;
 import java.time.Duration;
 import java.util.HashMap;
@@ -21,10 +24,17 @@ import org.jspecify.annotations.Nullable;
 /** Knows what waits for another attempt: single entities in their backoff, or the whole partition in a <em>pause</em>. */
 final class PendingRetries {
 
+    private static final SanitizingLogger LOG = SanitizingLogger.of(CursorWorker.class);
+
+    private static final String UNDECIDED =
+            "The rebuild cannot tell poison events from an outage, because no later event"
+                    + " succeeds. Restore the store, fix the handler, or let it return Outcome.park for these events.";
+
     private final OwnedPartition partition;
     private final RetryTracker tracker;
     private final Backoff backoff;
     private final CursorReporter reporter;
+    private final PoisonEvidence evidence;
 
     /** The version of the event that caused the last pause, by entity. At most one entry. */
     private Map<Long, Long> pausedBy = Map.of();
@@ -33,7 +43,13 @@ final class PendingRetries {
     private int pauses;
     private long seenSettled;
 
-    PendingRetries(OwnedPartition partition, RetryTracker tracker, Backoff backoff, CursorReporter reporter) {
+    PendingRetries(
+            OwnedPartition partition,
+            RetryTracker tracker,
+            Backoff backoff,
+            CursorReporter reporter,
+            PoisonEvidence evidence) {
+        this.evidence = evidence;
         this.partition = partition;
         this.tracker = tracker;
         this.backoff = backoff;
@@ -46,21 +62,52 @@ final class PendingRetries {
      * @param ready the number of other entities that are ready
      * @param sealed whether a repartition waits for this partition
      */
-    OptionalInt countFailure(Slot culprit, Outcome failure, int ready, boolean sealed) {
+    OptionalInt countFailure(Call call, Slot culprit, Outcome failure, int ready, boolean sealed) {
         long now = partition.now();
         int attempts = tracker.failed(culprit.record(), failure, now, culprit.pageSucceeded());
-        // With little traffic, nothing else can succeed to rule out an outage. A rebuild cannot look ahead for other
-        // entities. A new generation can wait, and must not go live by parking what an outage has rejected.
+        boolean suspect = mayBePoisonInHistory(failure);
+        if (suspect
+                && isBlamed(call, culprit.record(), failure, attempts)
+                && attempts >= partition.settings().attempts()) {
+            tracker.drop(culprit.record().entityNo());
+            return OptionalInt.of(attempts);
+        }
+        // With little traffic, nothing else can succeed to rule out an outage.
+        // A new generation can wait, and must not go live by parking what an outage has rejected.
         int few = partition.attachment().isCopy() ? 1 : ChildHealth.MAX_POISON_ENTITIES;
-        boolean isQuiet = tracker.size() + ready <= few && (partition.readsHistory() || tracker.rulesOutOutage(now));
+        boolean isQuiet = tracker.size() + ready <= few && (suspect || tracker.rulesOutOutage(now));
         boolean poison = tracker.takeIfPoison(culprit.record().entityNo(), now, isQuiet, sealed && ready == 0);
         return poison ? OptionalInt.of(attempts) : OptionalInt.empty();
+    }
+
+    /** Returns whether this is a rebuild's failure whose exception does not point to an outage. */
+    boolean mayBePoisonInHistory(Outcome failure) {
+        return partition.readsHistory() && !tracker.policy().suggestsOutage(failure);
+    }
+
+    /** MUST NOT throw, because the caller has yet to release the failed call. */
+    private boolean isBlamed(Call call, LogRecord record, Outcome failure, int attempts) {
+        try {
+            return tracker.othersSucceeded(record.entityNo(), call.failedSequence())
+                    || evidence.blames(record, failure, attempts);
+        } catch (RuntimeException unavailable) {
+            LOG.debug(
+                    "child={} judges a failure at its next attempt",
+                    partition.attachment().child(),
+                    unavailable);
+            return false;
+        }
     }
 
     /** Reports a failure that is retried after its entity's backoff, or at once if it blames no record. */
     void report(Outcome failure, @Nullable LogRecord record) {
         Duration wait = record == null ? Duration.ZERO : nextRetryIn().orElse(Duration.ZERO);
-        reporter.failed(failure, tracker.policy().explain(failure), record, wait, tracker.size() == 1);
+        String cause = tracker.policy().explain(failure);
+        if (mayBePoisonInHistory(failure) && tracker.needsSuccess()) {
+            // The first line stays the summary.
+            cause = cause.replaceFirst("(?m)$", "\n" + UNDECIDED);
+        }
+        reporter.failed(failure, cause, record, wait, tracker.size() == 1);
     }
 
     Optional<Duration> nextRetryIn() {

@@ -185,7 +185,8 @@ final class WindowReader {
             return advanced ? NextStep.NOW : NextStep.idleFor(Duration.ofNanos(pausedUntil - begun));
         }
         advanced |= catchUp();
-        boolean mayRead = !partition.readsHistory() || wasDrained;
+        boolean mayRead =
+                !partition.readsHistory() || wasDrained || (window.load() == 0 && retryTracker.needsSuccess());
         NextStep next = mayRead ? readFront() : isDrained() ? NextStep.NOW : NextStep.ON_SIGNAL;
         long now = partition.now();
         pausedUntil = isFull ? now + PAUSE_FACTOR * (now - begun) : now;

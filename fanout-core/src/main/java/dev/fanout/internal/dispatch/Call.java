@@ -42,6 +42,8 @@ public final class Call {
     /** The number of leading slots that are settled. */
     int settled;
 
+    long failedSequence;
+
     Call(Kind kind, boolean isIsolated, long begun, long failureSequence) {
         this.kind = kind;
         this.isIsolated = isIsolated;
@@ -73,5 +75,10 @@ public final class Call {
     /** Returns the failure of the filter, if this call only reports that. */
     public @Nullable Outcome filterFailure() {
         return slots.get(0).failure;
+    }
+
+    /** Returns the child's failure sequence when this call failed. Other calls may run before the worker handles that. */
+    public long failedSequence() {
+        return failedSequence;
     }
 }

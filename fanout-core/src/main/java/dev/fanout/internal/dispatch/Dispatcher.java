@@ -318,6 +318,7 @@ public final class Dispatcher {
             } else if (holds) {
                 failed.add(hold(call, result, failure, pauses));
             } else {
+                call.failedSequence = retryTracker.health().nextFailureSequence();
                 pausing += pauses ? 1 : 0;
                 failed.add(new Call.Failure(call, failure, findCulprit(call, result, pauses), pauses));
             }
@@ -425,6 +426,16 @@ public final class Dispatcher {
             running--;
             pausing -= failure.pausesPartition() ? 1 : 0;
             then.run();
+        }
+    }
+
+    /** Lets calls of this one's kind continue in order and without a back-off, although it has failed. */
+    public void resumeAfter(Call call) {
+        synchronized (window) {
+            budget.resume(call.isRetry() ? Turn.RETRY : Turn.FIRST_ATTEMPT);
+            if (!call.isRetry()) {
+                sampling.reset();
+            }
         }
     }
 

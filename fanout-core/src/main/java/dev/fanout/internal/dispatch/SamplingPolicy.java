@@ -29,6 +29,12 @@ final class SamplingPolicy {
         this.budget = budget;
     }
 
+    void reset() {
+        failures = 0;
+        blockingFailures = 0;
+        active = false;
+    }
+
     boolean isActive() {
         return active;
     }

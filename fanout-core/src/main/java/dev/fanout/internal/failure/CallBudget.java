@@ -167,6 +167,11 @@ public final class CallBudget {
         firstAttempts.free = MAX_FREE_FAILURES;
     }
 
+    /** Ends the back-off of first attempts or of retries. */
+    public void resume(Turn turn) {
+        breaker(turn).failures = 0;
+    }
+
     /** Lets the next retry start without a pause, because an operator has requested it. */
     public void skipRetryPause() {
         retries.paused = false;

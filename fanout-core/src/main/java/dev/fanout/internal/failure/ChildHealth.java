@@ -24,8 +24,8 @@ public final class ChildHealth {
     private long recoveries;
     private long recoveredAt;
 
-    /** Records the first failure of an entity, and returns the failure's sequence number. */
-    synchronized long nextFailureSequence() {
+    /** Records a failed call or the first failure of an entity, and returns the failure's sequence number. */
+    public synchronized long nextFailureSequence() {
         return ++failureSequence;
     }
 

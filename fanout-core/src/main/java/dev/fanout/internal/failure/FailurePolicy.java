@@ -212,6 +212,18 @@ public record FailurePolicy(
         return failedOutcome instanceof Outcome.Failed failed && FailureKind.of(failed.cause()) == FailureKind.OUTAGE;
     }
 
+    /** Returns whether the exception is typical of an unreachable target, or the child names its class as transient. */
+    public boolean suggestsOutage(Outcome failure) {
+        if (!(failure instanceof Outcome.Failed failed)) {
+            return false;
+        }
+        FailureKind kind = FailureKind.of(failed.cause());
+        return isTransient(failure)
+                && (kind == FailureKind.OUTAGE
+                        || kind == FailureKind.LIKELY_OUTAGE
+                        || listed(failed.cause(), kind) != Throwable.class);
+    }
+
     /** Returns what a failure points to. A child's lists do not matter here, because they only decide about retries. */
     public static FailureFacts.Kind kindOf(Outcome failure) {
         boolean ofHandler = failure instanceof Outcome.Failed failed

@@ -37,6 +37,7 @@ public final class RetryTracker {
         private final long firstFailedAt;
         private final long firstFailure;
         private final BooleanSupplier batchSucceeded;
+        private long firstFailedCall = Long.MAX_VALUE;
         private long position;
         private long version;
         private boolean erased;
@@ -188,6 +189,22 @@ public final class RetryTracker {
         boolean hasRecovered = (state.inOutage && childHealth.successes() != state.successes)
                 || (state.last.has(Fact.AUTOMATIC) && childHealth.recoveries() != state.recoveries);
         return Math.min(state.retryAt - now, hasRecovered ? state.earliestRetryAt - now : Long.MAX_VALUE);
+    }
+
+    /** Records a failed call's sequence number. Returns whether a call that began after the entity's first has succeeded. */
+    public synchronized boolean othersSucceeded(long entity, long failedSequence) {
+        RetryState state = failing.get(entity);
+        if (state == null) {
+            return false;
+        }
+        state.firstFailedCall = Math.min(state.firstFailedCall, failedSequence);
+        return childHealth.hasSucceededSince(state.firstFailedCall);
+    }
+
+    /** Returns whether an entity has failed again, and nothing has succeeded since. */
+    public synchronized boolean needsSuccess() {
+        long successes = childHealth.successes();
+        return failing.values().stream().anyMatch(state -> state.attempts > 1 && state.successes == successes);
     }
 
     /** Returns the entities whose retry is due, longest overdue first. */

@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -107,12 +108,12 @@ final class CompactionCheck {
     }
 
     /**
-     * Loads the gaps of the next page.
+     * Loads the gaps of the next page. It extends the current page, unless that is settled.
      *
      * @param read the page's records
      * @param backfilled those that are not left to the cursor
      */
-    void onPage(List<LogRecord> read, List<LogRecord> backfilled) {
+    synchronized void onPage(List<LogRecord> read, List<LogRecord> backfilled) {
         if (policies == null || finding != null || read.isEmpty()) {
             return;
         }
@@ -126,11 +127,14 @@ final class CompactionCheck {
             }
         }
         Map<Long, Gap> found = unknown.isEmpty() ? Map.of() : policies.gaps(target.stream(), unknown.keySet());
-        gaps.keySet()
-                .retainAll(read.stream().map(record -> record.event().entity()).collect(Collectors.toSet()));
+        if (page.isEmpty()) {
+            gaps.keySet()
+                    .retainAll(
+                            read.stream().map(record -> record.event().entity()).collect(Collectors.toSet()));
+        }
         unknown.forEach((no, event) ->
                 gaps.put(event.entity(), Optional.ofNullable(found.get(no)).map(gap -> track(gap, event))));
-        page = backfilled;
+        page = Stream.concat(page.stream(), backfilled.stream()).toList();
     }
 
     private EntityGap track(Gap stored, Event any) {

@@ -108,8 +108,15 @@ public final class PartitionBackfill<T> {
         this.leaseGuard = cursorContext.leaseGuard();
         this.compactionCheck =
                 new CompactionCheck(store, backfillTarget, childRuntime.childFilter(), childRuntime.upcasters());
+        var evidence = new BackfillEvidence(store, backfillTarget, childRuntime.upcasters());
         this.reader = new ResumableHistoryLogAdapter(
-                history, ordered, backfillTarget, backfillCutoff(backfillTarget, store), compactionCheck);
+                history,
+                ordered,
+                backfillTarget,
+                backfillCutoff(backfillTarget, store),
+                compactionCheck,
+                evidence,
+                cursorContext.memoryBudget());
         this.cursors = new BackfillCheckpointAdapter<>(store.cursors(), reader, compactionCheck);
         this.logCache = new LogCache(cursorContext.settings());
         this.worker = new PartitionDelivery<>(
@@ -119,9 +126,12 @@ public final class PartitionBackfill<T> {
                         CursorStoreAccess.of(store).paged(reader, cursors),
                         childRuntime.forBackfill(
                                 childRuntime.childFilter(),
-                                ObservedProjection.wrap(childRuntime.intercepted(), compactionCheck::onOutcome)),
+                                ObservedProjection.wrap(childRuntime.intercepted(), (event, outcome) -> {
+                                    compactionCheck.onOutcome(event, outcome);
+                                    evidence.onOutcome(event, outcome);
+                                })),
                         cursorContext)
-                .createWorker(logCache, withFastRetries(cursorContext.settings()), handle);
+                .createWorker(logCache, withFastRetries(cursorContext.settings()), handle, evidence);
     }
 
     private static BackfillCutoff backfillCutoff(BackfillTarget backfillTarget, Store<?> store) {
@@ -174,11 +184,12 @@ public final class PartitionBackfill<T> {
 
         // The cached end of the log does not apply here: a page may be empty for this child although more follow.
         logCache.clear();
+        long reads = reader.reads();
         NextStep nextStep = worker.step();
         boolean settled = reader.settled(worker.position(), cursors::takeApplied);
         Optional<Place> place = reader.unstored();
         if (place.isEmpty()) {
-            return settled ? NextStep.NOW : nextStep;
+            return settled || reader.reads() != reads ? NextStep.NOW : nextStep;
         }
         try {
             history.move(lease, rebuild, partition, cursors.lastCheckpoint(), place.get());

@@ -3,6 +3,7 @@ package dev.fanout.internal.rebuild;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.rebuild.PageSource.BackfillPage;
 import dev.fanout.internal.rebuild.PageSource.Then;
 import dev.fanout.internal.rebuild.PartitionBackfill.BackfillTarget;
@@ -28,8 +29,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Positions are local: they are assigned as pages are read, and never reused. One page stays in memory until all its
  * records are settled; only then is the progress stored and the next page read. A crash repeats the pages since the last
  * checkpoint, and the gates drop the duplicates.
+ * <p>If only failing entities remain, the cursor reads on to find an event that succeeds. That extends the page, up to
+ * {@value #MAX_BATCHES} batches.
  */
 final class ResumableHistoryLogAdapter implements Log {
+
+    private static final int MAX_BATCHES = 4;
+
+    /** Small batches limit only the bytes of an extended page. */
+    private static final int MAX_RECORDS = 16_384;
 
     private final History history;
     private final Rebuilding rebuild;
@@ -38,6 +46,8 @@ final class ResumableHistoryLogAdapter implements Log {
     private final @Nullable OrderedHistory ordered;
     private final BackfillCutoff backfillCutoff;
     private final CompactionCheck compactionCheck;
+    private final BackfillEvidence evidence;
+    private final MemoryBudget memory;
 
     private @Nullable PageSource source;
     private Place place = Place.START;
@@ -48,6 +58,8 @@ final class ResumableHistoryLogAdapter implements Log {
      */
     private boolean unstored;
 
+    private long reads;
+    private long cursorPosition;
     private long begin;
     private List<LogRecord> page = List.of();
     private @Nullable BackfillPage unsettled;
@@ -63,7 +75,11 @@ final class ResumableHistoryLogAdapter implements Log {
             @Nullable OrderedHistory ordered,
             BackfillTarget target,
             BackfillCutoff backfillCutoff,
-            CompactionCheck compactionCheck) {
+            CompactionCheck compactionCheck,
+            BackfillEvidence evidence,
+            MemoryBudget memory) {
+        this.evidence = evidence;
+        this.memory = memory;
         this.history = history;
         this.ordered = ordered;
         this.target = target;
@@ -87,7 +103,7 @@ final class ResumableHistoryLogAdapter implements Log {
         backfillCutoff.begin(cursor);
         compactionCheck.restart();
         source = null;
-        setPage(List.of());
+        dropBefore(Long.MAX_VALUE);
         unsettled = null;
         return begin;
     }
@@ -138,6 +154,7 @@ final class ResumableHistoryLogAdapter implements Log {
      */
     boolean settled(long position, LongSupplier applied) {
         BackfillPage next = unsettled;
+        cursorPosition = position;
         if (next == null || position < begin + page.size()) {
             return false;
         }
@@ -156,7 +173,7 @@ final class ResumableHistoryLogAdapter implements Log {
 
     @Override
     public Slab read(StreamPartition any, long from, int limit, long bytes, Duration delay) {
-        if (from >= begin + page.size() && !place.through()) {
+        if (from >= begin + page.size() && !place.through() && mayReadOn()) {
             next(limit, bytes);
         }
         int skip = (int) Math.min(page.size(), Math.max(0, from - begin));
@@ -169,26 +186,47 @@ final class ResumableHistoryLogAdapter implements Log {
         throw new UnsupportedOperationException("a cursor does not read single events");
     }
 
+    /** Returns how many pages were read, including empty ones. */
+    long reads() {
+        return reads;
+    }
+
+    private boolean mayReadOn() {
+        BackfillPage last = unsettled;
+        if (last == null) {
+            return true;
+        }
+        dropBefore(cursorPosition);
+        boolean sourceEnded = last.then() == Then.FINISH || (source instanceof AppendOrderSource && last.entity() > 0);
+        return !sourceEnded
+                && page.size() < MAX_RECORDS
+                && page.stream().mapToLong(LogRecord::size).sum() < (long) MAX_BATCHES * memory.maxBatchBytes();
+    }
+
+    private void dropBefore(long position) {
+        int count = (int) Math.min(page.size(), Math.max(0, position - begin));
+        page = count == 0 ? page : List.copyOf(page.subList(count, page.size()));
+        begin += count;
+    }
+
     /** MUST leave the state unchanged if a read fails, because the cursor retries with a smaller batch. */
     private void next(int limit, long bytes) {
-        if (unsettled != null) {
-            // The last step failed before it could record the page as settled.
-            compactionCheck.onPageSettled();
-        }
         if (source == null || (source instanceof AppendOrderSource && place.entity() > 0)) {
             source = ordered != null && place.entity() <= 0
                     ? new AppendOrderSource(ordered, target, backfillCutoff, place)
                     : new EntityOrderSource(history, target, backfillCutoff, compactionCheck, place);
         }
         BackfillPage read = source.next(limit, bytes);
-        setPage(read.records());
+        dropBefore(cursorPosition);
+        extendPage(read.records());
+        evidence.onPage(read.records());
+        reads++;
         unsettled = read;
     }
 
-    /** Makes the records the current page, and assigns them the next positions. */
-    private void setPage(List<LogRecord> records) {
-        begin += page.size();
-        List<LogRecord> placed = new ArrayList<>(records.size());
+    /** Adds the records to the page, and assigns them the next positions. */
+    private void extendPage(List<LogRecord> records) {
+        List<LogRecord> placed = new ArrayList<>(page);
         for (LogRecord record : records) {
             Event event = rebuild.effects() ? record.event() : record.event().asReplayed();
             placed.add(new LogRecord(

@@ -249,10 +249,22 @@ final class MemoryHistory extends MemoryHistoryPolicies implements History {
                 places.stream().mapToLong(Place::applied).sum(),
                 parked.size(),
                 OrderedHistory.cause(
-                        both.or(run::cause).or(() -> failure).or(() -> incompleteness(rebuild)),
+                        both.or(run::cause)
+                                .or(() -> pendingFailure(rebuild))
+                                .or(() -> failure)
+                                .or(() -> incompleteness(rebuild)),
                         rebuild.state() == State.DONE && MemoryOrderedHistory.isUnordered(database.rebuilds, rebuild)),
                 Duration.between(run.began(), run.ended().orElse(now())),
                 run.ended());
+    }
+
+    private Optional<String> pendingFailure(Rebuilding rebuild) {
+        return database.layout.layout().attachments().stream()
+                .filter(filled -> rebuild.state() == State.FILLING && filled.no() == rebuild.attachment())
+                .findFirst()
+                .flatMap(filled -> database.progress.pendingCause(
+                        filled.no(),
+                        entity -> database.cursors.gate(filled, entity).orElse(0)));
     }
 
     private Optional<String> incompleteness(Rebuilding rebuild) {

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntPredicate;
+import java.util.function.LongUnaryOperator;
 import java.util.function.UnaryOperator;
 
 /** Records the latest relay polls, cursor advances and failures. */
@@ -94,6 +95,18 @@ final class ProgressTable {
                 failures,
                 new CursorKey(failed.attachment(), failed.partition()),
                 new Status.Failure(now, failed.cause()));
+    }
+
+    /** Returns the cause of a last failure whose event has not passed its gate since. */
+    Optional<String> pendingCause(int attachment, LongUnaryOperator gate) {
+        return facts.entrySet().stream()
+                .filter(entry -> entry.getKey().attachment() == attachment
+                        && gate.applyAsLong(entry.getValue().entityNo())
+                                < entry.getValue().version())
+                .map(Map.Entry::getKey)
+                .min(Comparator.comparing(CursorKey::partition))
+                .flatMap(this::failure)
+                .map(Status.Failure::cause);
     }
 
     void replaceCauses(UnaryOperator<String> change) {

@@ -1,9 +1,16 @@
--- Reads the progress or outcome of a child's latest rebuild.
+-- Reads the progress or outcome of a child's latest rebuild. While it fills, an event that still fails supplies the cause.
 -- Parameters: 1 child · 2 rebuild number, or 0 for any
--- Reads: rebuild, attachment, problem; rebuild_place, a few rows for each partition; parked_entity of its attachment · Locks: nothing
--- Index: rebuild_child_key, rebuild_place_pkey, parked_entity_pkey
+-- Reads: rebuild, attachment, problem; rebuild_place, failure and gate, a few rows for each partition; parked_entity of its attachment
+-- Locks: nothing
+-- Index: rebuild_child_key, rebuild_place_pkey, parked_entity_pkey, failure_pkey, gate_pkey
 select r.form, r.state, coalesce(p.examined, 0), r.events, coalesce(p.applied, 0), b.parked,
-       coalesce(case when r.state = 'FILLING' then r.cause || '; first failure: ' || b.cause end, r.cause, b.cause,
+       coalesce(case when r.state = 'FILLING' then r.cause || '; first failure: ' || b.cause end, r.cause,
+                (select f.cause from ${schema}.failure f
+                  where f.attachment = r.attachment and r.state = 'FILLING' and f.entity_no is not null
+                    and not exists (select from ${schema}.gate g
+                                     where g.attachment = f.attachment and g.entity_no = f.entity_no and g.version >= f.version)
+                  order by f.partition limit 1),
+                b.cause,
                 (select m.cause from ${schema}.attachment a
                    join ${schema}.problem m on m.kind = 'rebuild_incomplete'
                                            and m.subject = r.child || coalesce('@' || nullif(a.generation, 0), '')
