@@ -6,7 +6,6 @@ import static dev.fanout.redis.Script.bytes;
 import dev.fanout.Audit;
 import dev.fanout.AuditedStore;
 import dev.fanout.AuditedStore.Repair;
-import dev.fanout.EntityRef;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,12 +20,7 @@ import redis.clients.jedis.UnifiedJedis;
  */
 final class AuditedHashes extends AuditedEntries {
 
-    private static final String LOAD = """
-            local key = KEYS[1]
-            local held = redis.pcall('HGET', key, 'version')
-            if type(held) == 'table' then
-              return not held.err:find('WRONGTYPE') and held
-            end
+    private static final String LOAD = OwnHashes.LOAD + """
             local value = redis.call('HGET', key, 'value')
             local revision = (held or value) and redis.sha1hex((held or '') .. (value and ':' .. value or ''))
             """;
@@ -35,7 +29,7 @@ final class AuditedHashes extends AuditedEntries {
 
     private static final Script REPAIR = new Script(LOAD + """
             local found, version, expiry, content = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
-            if (revision or '') ~= found then return false end
+            if (revision or '') ~= found or (version == '' and hasOtherFields(key)) then return false end
             if content then
               redis.call('HSET', key, 'version', version, 'value', content)
             elseif version == '' then
@@ -50,10 +44,12 @@ final class AuditedHashes extends AuditedEntries {
 
     private final KeyLayout layout;
     private final KeyScan scan;
+    private final OwnHashes hashes;
 
     AuditedHashes(UnifiedJedis jedis, Client client, KeyLayout layout, Duration tombstoneTtl, int maxValueBytes) {
         super(client, tombstoneTtl, maxValueBytes);
         this.layout = layout;
+        this.hashes = new OwnHashes(client, layout);
         this.scan = new KeyScan(jedis, client, layout.prefix(), "hash");
     }
 
@@ -61,11 +57,8 @@ final class AuditedHashes extends AuditedEntries {
     Audit.Page<AuditedStore.Key> keys(@Nullable String position, int limit) {
         Audit.Page<String> page = scan.page(position, limit);
         List<AuditedStore.Key> keys = new ArrayList<>();
-        for (String key : page.items()) {
-            EntityRef entity = layout.entity(key);
-            if (entity != null) {
-                keys.add(new AuditedStore.Key(key, entity));
-            }
+        for (String key : hashes.audited(page.items())) {
+            keys.add(new AuditedStore.Key(key, layout.entity(key)));
         }
         return new Audit.Page<>(keys, page.next());
     }

@@ -34,14 +34,19 @@ final class BatchWriter {
      * Versions are compared by length and then as text, because a Lua number is exact only up to 2^53. HDEL comes first
      * so that a server at its memory limit still accepts deletions. Returns the stored version if it is higher, or equal with
      * another value, and otherwise a number.
+     *
+     * <p>A reset leaves a hash with other fields, so an equal version replaces its value. A rebuild would otherwise keep
+     * the old value.
      */
-    static final String SCRIPT = """
+    static final String SCRIPT = OwnHashes.HAS_OTHER_FIELDS + """
             local key, version = KEYS[1], ARGV[1]
             local held = redis.call('HGET', key, 'version')
             if held and (#held > #version or (#held == #version and held >= version))
                 and held:find('^[1-9]%d*$') then
               local conflict = held ~= version or redis.call('HGET', key, 'value') ~= (ARGV[3] or false)
-              return conflict and held or 0
+              if not (conflict and held == version and hasOtherFields(key)) then
+                return conflict and held or 0
+              end
             end
             if ARGV[3] then
               redis.call('HSET', key, 'version', version, 'value', ARGV[3])

@@ -211,8 +211,8 @@ final class PlainValues {
 
     /** Removes those of the scanned hashes that belong to strings, and their strings. */
     void removeAll(List<String> hashes) {
-        client.run(states(hashes).stream()
-                .map(state -> call(REMOVE, stringKey(state), ""))
+        client.run(owners(hashes).keySet().stream()
+                .map(key -> call(REMOVE, key, ""))
                 .toList());
     }
 

@@ -54,6 +54,7 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
     private final BatchWriter writer;
     private final KeyLister lister;
     private final StoreMarkers markers;
+    private final OwnHashes hashes;
     private final PlainValues strings;
     private final boolean isPlain;
     private final Function<Event, @Nullable String> value;
@@ -64,6 +65,7 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
         this.client = new Client(jedis);
         this.layout = new KeyLayout(builder.name);
         this.markers = new StoreMarkers(jedis, client, layout);
+        this.hashes = new OwnHashes(client, layout);
         this.isPlain = builder.key != null;
         this.strings = new PlainValues(
                 client,
@@ -148,6 +150,10 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
     /**
      * Deletes this sink's hashes, and the strings that it has written, on all masters. Other keys stay.
      *
+     * <p>A hash at {@code name:tenant:type:id} is the sink's if it has a decimal {@code version}, and no other field than
+     * {@code value}. An account without the command HLEN cannot see other fields, so it removes these two from every
+     * such hash with a decimal {@code version}.
+     *
      * @throws InterruptedException if the thread is interrupted
      */
     @Override
@@ -156,7 +162,7 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
         unlink(markers.keys());
         client.scanHashes(layout.pattern(), page -> {
             // Both forms, because the sink may have had other options before.
-            unlink(page.stream().filter(key -> layout.entity(key) != null).toList());
+            hashes.removeWritten(page);
             strings.removeAll(page);
         });
     }
@@ -228,7 +234,7 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
         if (isPlain) {
             strings.remove(entity);
         } else {
-            unlink(key(entity));
+            hashes.remove(key(entity));
         }
     }
 

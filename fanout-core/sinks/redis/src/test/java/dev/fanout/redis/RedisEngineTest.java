@@ -188,6 +188,8 @@ class RedisEngineTest {
             fanout.erase(asset(99));
             await().atMost(TIMEOUT).until(() -> sink.get(asset(99)).isEmpty());
             client.hset(sink.key(asset(0)), "value", "edited");
+            client.hset("assets:session:sessions:5f2c", "creationTime", "1");
+            client.hset("assets:user:7:cart", "teapot", "2");
 
             fanout.rebuilds().start(CHILD);
             assertThat(fanout.rebuilds()
@@ -196,6 +198,8 @@ class RedisEngineTest {
                             .state())
                     .isEqualTo(Rebuild.State.DONE);
             assertStored(sink, 99, 1);
+            assertThat(client.exists("assets:session:sessions:5f2c", "assets:user:7:cart"))
+                    .isEqualTo(2);
             assertThat(sink.get(asset(99))).isEmpty();
         }
     }
