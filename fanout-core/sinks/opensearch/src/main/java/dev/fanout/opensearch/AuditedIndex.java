@@ -167,8 +167,11 @@ final class AuditedIndex implements AuditedStore {
     private JsonObject describe() throws InterruptedException {
         if (indexes.deletions() != null) {
             indexes.check(generation);
+            return indexes.describe(generation);
         }
-        return indexes.describe(generation);
+        JsonObject description = indexes.describe(generation);
+        indexes.refuseForeign(generation, description);
+        return description;
     }
 
     /** If the index changes documents in other ways too, the stamp's checksum covers the vectors. */

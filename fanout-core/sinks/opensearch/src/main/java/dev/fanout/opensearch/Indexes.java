@@ -169,6 +169,7 @@ sealed class Indexes permits ExistingIndex {
     void open(int generation) throws InterruptedException {
         int active = active();
         refuseReplaced(generation, active);
+        refuseForeign(generation, describeIfAllowed(generation));
         if (active == NONE) {
             createdFirst |=
                     generation == 0 && api.send("GET", "/" + index(0), null).isIndexMissing();
@@ -187,6 +188,7 @@ sealed class Indexes permits ExistingIndex {
         SearchAlias alias = searchAlias();
         int active = alias.generation();
         refuseReplaced(generation, active);
+        refuseForeign(generation, describeIfAllowed(generation));
         tryCreate().require("create a replacement, so " + index(generation) + " is kept");
         Map<String, JsonObject> aliases = aliases(generation);
         drop(generation);
@@ -285,7 +287,40 @@ sealed class Indexes permits ExistingIndex {
         return all;
     }
 
+    /** A client that may not read the index's description keeps working. */
+    private JsonObject describeIfAllowed(int generation) throws InterruptedException {
+        Reply reply = api.send("GET", "/" + index(generation), null);
+        return reply.status() == 403 ? JsonValue.EMPTY_JSON_OBJECT : description(reply, index(generation));
+    }
+
+    /**
+     * A sink creates an index with both the write alias and its own fields, and a restore can omit the alias. An index
+     * without a mapping of the application holds no data, so the sink may use it.
+     */
+    private boolean isForeign(int generation, JsonObject description) {
+        JsonObject mapping = object(description, "mappings");
+        boolean isUnused = Set.of("_meta", "properties").containsAll(mapping.keySet())
+                && object(mapping, "properties").keySet().stream().allMatch(DocumentEncoder.METADATA::equals);
+        return !isUnused
+                && !object(description, "aliases").containsKey(writeAlias(generation))
+                && !object(mapping, "properties", DocumentEncoder.METADATA, "properties")
+                        .containsKey("tenant");
+    }
+
+    void refuseForeign(int generation, JsonObject description) {
+        if (isForeign(generation, description)) {
+            throw new OutageException(
+                    "the index '" + index(generation) + "' exists, but this sink did not create it:"
+                            + " give the sink another name, or remove that index",
+                    null);
+        }
+    }
+
+    /** Leaves an index that no sink has created, so that a rebuild that it blocks can be cancelled. */
     void drop(int generation) throws InterruptedException {
+        if (isForeign(generation, describeIfAllowed(generation))) {
+            return;
+        }
         Reply reply = api.send("DELETE", "/" + index(generation), null);
         if (!reply.isIndexMissing()) {
             requireAcknowledged(reply, "delete the index " + index(generation));

@@ -299,6 +299,27 @@ class OpenSearchWritesTest {
     }
 
     @Test
+    void an_applications_index_with_the_name_of_a_generation_is_neither_changed_nor_deleted() throws Exception {
+        OpenSearchSink blocked = server.sink(name).build();
+        server.ok("PUT", "/" + name + ".g0/_doc/1", "{\"name\": \"foreign\"}");
+        server.ok("PUT", "/" + name + ".g1/_doc/1", "{\"name\": \"foreign\"}");
+        var before = server.ok("GET", "/" + name + ".g*", null);
+
+        assertThat(outage(blocked.apply(named(PUMP, 1, "one")))).contains("did not create");
+        assertThatThrownBy(blocked::reset).hasMessageContaining("did not create");
+        assertThatThrownBy(() -> blocked.keys(null, 10)).hasMessageContaining("did not create");
+        assertThatThrownBy(() -> blocked.open(1)).hasMessageContaining("did not create");
+        blocked.drop(1);
+        assertThat(server.ok("GET", "/" + name + ".g*", null)).isEqualTo(before);
+
+        server.ok("DELETE", "/" + name + ".g0", null);
+        applyAll(blocked, List.of(named(PUMP, 1, "one")));
+        server.ok("DELETE", "/" + name + ".g0/_alias/" + name + ".g0.write", null);
+        blocked.reset();
+        assertThat(server.search(name)).isEmpty();
+    }
+
+    @Test
     void an_existing_index_with_the_sinks_name_is_left_untouched() throws Exception {
         server.ok("PUT", "/" + name + "/_doc/1", "{\"name\": \"foreign\"}");
 
