@@ -111,7 +111,7 @@ public interface Children<T> {
         APPLIED,
         /** This version is neither being retried, nor the one whose failure has parked the entity. */
         NOT_FAILING,
-        /** The child is being rebuilt. */
+        /** The child is being rebuilt, and one of its processes runs a release before 0.9. */
         REBUILDING,
         /** The process that owns the entity's partition runs an earlier release. */
         EARLIER_RELEASE,
@@ -301,7 +301,11 @@ public interface Children<T> {
 
     /**
      * Gives up exactly one event that is being retried or has parked its entity, and counts it as discarded. The entity's
-     * later events then continue in order. A rebuild delivers the event again.
+     * later events then continue in order. A rebuild delivers the event again, and it can be given up there too. The status
+     * does not count the events that a rebuild reads from the history.
+     *
+     * <p>In a blue/green rebuild, name the new generation, such as {@code search@1}. The serving one is not affected. If that has
+     * applied the event, the rebuild waits for {@link Rebuilds#forceSwitch}.
      *
      * <p>The partition's owner decides between two calls of the entity, and this method waits for its answer.
      *

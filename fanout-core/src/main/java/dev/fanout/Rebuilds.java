@@ -116,7 +116,8 @@ public interface Rebuilds<T> {
      * why, and the status shows the warning {@code switch_blocked}.
      *
      * <p>The switch still waits for the backfill to end, and then drops the serving generation. Parked entities stay
-     * parked. If events were discarded or lost, the child needs another rebuild.
+     * parked. If events were discarded or lost, the child needs another rebuild, except for those given up with
+     * {@link Children#discardEvent}.
      *
      * @param child the child's name
      * @return false if no blue/green rebuild of the child is waiting to switch

@@ -194,17 +194,21 @@ final class ChildProblemFinder {
                                 "Requeue or discard the parked events" + rebuild)));
     }
 
-    /** Names the event that holds the rebuild of a child with a strict order. */
-    private String heldAt(Subject child) {
-        return store.extension(FailureFacts.class).filter(facts -> isStrict(child)).stream()
+    /** Returns the event that holds a rebuild, unless the store may be the cause and the order is not strict. */
+    private Optional<FailedEvent> heldAt(Subject child) {
+        return store.extension(FailureFacts.class).stream()
                 .flatMap(facts -> facts.read(child.attachment()).stream())
                 .filter(failure -> child.failing().stream()
                         .limit(1)
                         .anyMatch(one -> one.partition() == failure.failed().partition()))
                 .flatMap(failure -> Stream.ofNullable(failure.event()))
-                .map(event -> ": " + event.entity() + " version " + event.version() + " (" + event.type() + ")")
-                .findFirst()
-                .orElse("");
+                .filter(event ->
+                        isStrict(child) || (event.suspect() && child.failing().size() == 1))
+                .findFirst();
+    }
+
+    private static String naming(FailedEvent event) {
+        return ": " + event.entity() + " version " + event.version() + " (" + event.type() + ")";
     }
 
     private static boolean isRebuiltInPlace(Subject child) {
@@ -221,14 +225,21 @@ final class ChildProblemFinder {
             return Optional.of(RebuildProblems.resetFailing(child.name(), firstLine(stalled.get())));
         }
         String name = child.attachment().declared();
+        Optional<FailedEvent> held = backfilling && stalled.isEmpty() ? heldAt(child) : Optional.empty();
+        String discard = held.map(event -> " Only if the event can never succeed, continue without it: `"
+                        + ProblemText.discardCommand(child.name(), event) + "`.")
+                .orElse("");
         return stalled.or(() -> backfilling && !child.attachment().paused() ? child.currentFailure() : Optional.empty())
                 .map(cause -> ProblemKind.REBUILD_FAILING.problem(
                         backfilling && (stalled.isPresent() || child.isStuck()),
                         child.name(),
-                        "the rebuild of " + name + " is failing" + (stalled.isPresent() ? "" : heldAt(child)),
+                        "the rebuild of " + name + " is failing"
+                                + held.filter(event -> isStrict(child))
+                                        .map(ChildProblemFinder::naming)
+                                        .orElse(""),
                         firstLine(cause),
                         "Fix the cause; the rebuild retries by itself. To give up, run `fanout rebuild --cancel " + name
-                                + "`."));
+                                + "`." + discard));
     }
 
     /** A generation keeps the delay that it started with, and so trails a child whose delay was shortened. */
@@ -381,7 +392,7 @@ final class ChildProblemFinder {
                                 : ". fanout retries, and may park an event that keeps failing.");
         FailedEvent event = facts.map(Failure::event).orElse(null);
         if (event != null) {
-            summary += ": " + event.entity() + " version " + event.version() + " (" + event.type() + ")"
+            summary += naming(event)
                     + (kind == Kind.HANGING
                             ? " hangs"
                             : ", next retry " + (event.retryIn().isZero() ? "now" : "in " + duration(event.retryIn())));

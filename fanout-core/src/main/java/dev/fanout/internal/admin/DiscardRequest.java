@@ -32,16 +32,13 @@ record DiscardRequest(Store<?> store, Attachment attachment, EntityRef entity, l
         if (isApplied()) {
             return appliedUnlessQueued(discards);
         }
-        if (attachment.isCopy() || layout.filling(attachment).isPresent()) {
-            return DiscardResult.REBUILDING;
-        }
         if (attachment.paused()) {
             return DiscardResult.NO_ANSWER;
         }
         int partition = layout.stream(attachment.stream()).orElseThrow().partition(entity, layout.reading(attachment));
         String resource = Resource.PartitionResource.name(attachment.child(), partition);
         if (!discards.request(attachment, partition, resource, entity, version)) {
-            return DiscardResult.EARLIER_RELEASE;
+            return layout.filling(attachment).isPresent() ? DiscardResult.REBUILDING : DiscardResult.EARLIER_RELEASE;
         }
         // The request must outlive the owner, or the next one would hang in the same call.
         return FailureFacts.hung(store, attachment, entity, version) ? DiscardResult.PENDING : await(discards, timeout);

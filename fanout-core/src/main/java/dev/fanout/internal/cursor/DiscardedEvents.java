@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Answers the requests to give up single events of a partition, and knows which events are given up. Those are admitted to the
- * {@link Window} as discarded, from the log or from the parked events, and so get no call.
+ * {@link Window} as discarded, from the log, the history or the parked events, and so get no call.
  *
  * <p>A request is accepted only while the window holds nothing of its entity. No call can then apply the event, and none has.
  * Only {@link #request} may be called from other threads.
@@ -44,13 +44,16 @@ final class DiscardedEvents {
     /** Initially true, because an earlier owner may have accepted a request. */
     private final AtomicBoolean requested = new AtomicBoolean(true);
 
+    private long readAt;
+
     DiscardedEvents(OwnedPartition partition, CursorState cursor, Window window, PendingRetries retries) {
         this.partition = partition;
         this.cursor = cursor;
         this.window = window;
         this.retries = retries;
         this.attachment = partition.attachment();
-        this.store = partition.readsHistory() ? null : partition.extension(EventDiscards.class);
+        this.store = partition.extension(EventDiscards.class);
+        this.readAt = partition.now();
     }
 
     /** Records that the store may hold a new request. */
@@ -71,9 +74,10 @@ final class DiscardedEvents {
 
     /** Reads and answers the requests, if there may be any. MUST precede every admission. */
     void answer(Runnable onRequeue) {
-        if (store == null || !requested.getAndSet(false)) {
+        if (store == null || !(requested.getAndSet(false) || isPollDue())) {
             return;
         }
+        readAt = partition.now();
         try {
             for (Discard discard : store.discards(attachment)) {
                 if (discard.accepted()
@@ -88,6 +92,13 @@ final class DiscardedEvents {
             request();
             throw failure;
         }
+    }
+
+    /** Each survey that finds an open request wakes a backfill, but calls {@link #request} only on the log's cursor. */
+    private boolean isPollDue() {
+        return partition.readsHistory()
+                && partition.now() - readAt
+                        >= partition.settings().reconcileInterval().toNanos();
     }
 
     private boolean accepts(EventDiscards discards, Discard discard, Runnable onRequeue) {

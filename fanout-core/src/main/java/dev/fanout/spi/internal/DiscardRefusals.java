@@ -19,7 +19,9 @@ public final class DiscardRefusals {
             case NOT_FAILING ->
                 "Version " + version + " is not being retried in " + child + ", and has not parked the entity."
                         + " Look up the entity, and name the version that fails.";
-            case REBUILDING -> child + " is being rebuilt. Try again when the rebuild has ended, or cancel it.";
+            case REBUILDING ->
+                child + " is being rebuilt, and one of its nodes has a release of fanout before 0.9."
+                        + " Upgrade that node, or try again when the rebuild has ended.";
             case EARLIER_RELEASE ->
                 "The node that runs " + child + " has a release of fanout before 0.8. Upgrade it, or wait until the"
                         + " entity is parked and discard all of its parked events.";

@@ -20,7 +20,8 @@ public interface EventDiscards {
      * Stores a request unless it exists or the entity is unknown, and notifies the nodes.
      *
      * @param resource the lease of the partition
-     * @return false, with nothing stored, if the lease's owner runs a release that would not answer
+     * @return false, with nothing stored, if the lease's owner runs a release that would not answer. In a rebuild,
+     *     that applies to every node of the child, because any of them may switch generations.
      */
     boolean request(Attachment attachment, int partition, String resource, EntityRef entity, long version);
 

@@ -32,6 +32,7 @@ final class ParkedCommands {
 
     private static final int CAUSES = 20;
     private static final Duration OWNER_TIMEOUT = Duration.ofMinutes(2);
+    private static final String NEVER_RECEIVES = " then never receives, except in a later rebuild";
 
     private static Map<String, Object> json(ParkedEntity parked) {
         return Json.object(
@@ -315,8 +316,7 @@ final class ParkedCommands {
             }
             ParkedSelection.ReviewedDiscard discard = selection.review(session);
             confirmation.require(
-                    session,
-                    "discard " + discard.description() + ", which " + selection.child + " then never receives");
+                    session, "discard " + discard.description() + ", which " + selection.child + NEVER_RECEIVES);
             long entities = discard.request()
                     .get()
                     .orElseThrow(() -> new CommandFailure(
@@ -333,15 +333,21 @@ final class ParkedCommands {
                         Exit.FAILED, entity + " has no version " + number, "Give a version from 1 to " + latest + ".");
             }
             String event = "version " + number + " of " + entity;
-            confirmation.require(session, "discard " + event + ", which " + child + " then never receives");
+            confirmation.require(session, "discard " + event + ", which " + child + NEVER_RECEIVES);
             Children.DiscardResult result =
                     session.fanout().children().discardEvent(child, entity, number, OWNER_TIMEOUT);
+            String inRebuild = session.attached().stream()
+                    .filter(name -> name.startsWith(child + "@"))
+                    .map(name -> " If the event fails in the running rebuild, run: "
+                            + discardCommand(session, name, entity, number))
+                    .findFirst()
+                    .orElse("");
             boolean pending = result == Children.DiscardResult.PENDING;
             if (!pending && result != Children.DiscardResult.DISCARDED) {
                 throw new CommandFailure(
                         Exit.FAILED,
                         "nothing was changed: " + event + " was not discarded",
-                        DiscardRefusals.explain(result, child, number));
+                        DiscardRefusals.explain(result, child, number) + inRebuild);
             }
             session.output()
                     .result(
@@ -361,8 +367,8 @@ final class ParkedCommands {
                             pending
                                     ? "Requested the discard of " + event + ". "
                                             + DiscardRefusals.explain(result, child, number)
-                                    : "Discarded " + event + ". " + child
-                                            + " continues with the entity's later events.");
+                                    : "Discarded " + event + ". " + child + " continues with the entity's later events."
+                                            + inRebuild);
             return Exit.OK;
         }
     }

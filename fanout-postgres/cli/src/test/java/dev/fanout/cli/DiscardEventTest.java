@@ -7,10 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Append;
 import dev.fanout.Children.DiscardResult;
 import dev.fanout.EntityRef;
+import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.Filter;
+import dev.fanout.Generations;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
+import dev.fanout.Rebuilds;
 import dev.fanout.Settings;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.spi.internal.DiscardRefusals;
@@ -41,6 +44,21 @@ class DiscardEventTest {
     private static Map<String, String> environment;
     private static Fanout<Connection> node;
 
+    private record Rebuildable(Projection handler) implements Projection, Generations<Projection> {
+        @Override
+        public Outcome apply(Event event) throws Exception {
+            return handler.apply(event);
+        }
+
+        @Override
+        public void reset() {}
+
+        @Override
+        public Projection open(int generation) {
+            return this;
+        }
+    }
+
     @BeforeAll
     static void start(TestDatabase database) {
         environment = Run.environment(database);
@@ -69,6 +87,12 @@ class DiscardEventTest {
                     type.equals("Opened") ? "opener" : "closer",
                     c -> c.of("tickets").filter(Filter.type(type)).projection(projection));
         }
+        builder.stream("strict-in", s -> s.entities("strict").partitions(1))
+                .child(
+                        "strict",
+                        c -> c.of("strict-in")
+                                .projection(new Rebuildable(projection))
+                                .strictOrder());
         node = builder.build();
         node.start();
     }
@@ -179,6 +203,32 @@ class DiscardEventTest {
         append(entity, "Throws");
         eventually(() -> FAILED.contains("dropped"));
         assertThat(run("parked show dropped dropped 1").err()).contains("--event-version 2 ");
+    }
+
+    @Test
+    void the_command_of_the_status_gives_an_event_up_again_in_each_rebuild() throws Exception {
+        append(EntityRef.of("strict", "1"), "Throws", "Good");
+        followStatus("strict");
+
+        node.rebuilds().start("strict");
+        followStatus("strict");
+        eventually(() -> node.rebuilds().latest("strict").orElseThrow().state().isOver());
+        assertThat(run("trace strict 1").out()).containsPattern("Throws +strict");
+
+        node.rebuilds().start("strict", Rebuilds.Option.BESIDE);
+        assertThat(run("parked discard strict strict 1 --event-version 1 --yes").out())
+                .contains("in the running rebuild", "strict@1");
+        followStatus("strict@1");
+    }
+
+    private static void followStatus(String child) throws Exception {
+        String command = "parked discard " + child + " strict 1 --event-version 1";
+        eventually(() -> run("status").out().contains("`fanout " + command + "`"));
+        assertThat(run(command).exits(5).err()).contains("never receives, except in a later rebuild");
+        run(command + " --yes").exits(0);
+        eventually(() -> APPLIED.remove("strict2"));
+        eventually(() ->
+                node.status().children().stream().noneMatch(one -> one.child().equals(child) && one.pending() > 0));
     }
 
     private static void append(EntityRef entity, String... types) throws Exception {

@@ -35,15 +35,19 @@ record MemoryEventDiscards(MemoryDatabase database, NodeConnection nodeConnectio
                         row.getKey().attachment(), row.getValue().partition()));
     }
 
+    /** Returns whether an attachment has given up the event of a request. */
+    static boolean isAccepted(MemoryDatabase database, Attachment attachment, Discard discard) {
+        Discard stored = database.discards.get(new Key(attachment, discard));
+        return stored != null && stored.accepted();
+    }
+
     @Override
     public boolean request(Attachment attachment, int partition, String resource, EntityRef entity, long version) {
         return nodeConnection.write(() -> {
             database.entities
                     .row(entity)
                     .map(row -> new Discard(row.no(), entity, version, partition, false))
-                    .filter(discard -> !database.discards
-                            .getOrDefault(new Key(attachment, discard), discard)
-                            .accepted())
+                    .filter(discard -> !isAccepted(database, attachment, discard))
                     .ifPresent(
                             discard -> database.undoLog.put(database.discards, new Key(attachment, discard), discard));
             database.wakes.requested();

@@ -55,7 +55,7 @@ record RebuildCursors(MemoryDatabase database) {
         return RebuildProblems.switchBlocker(
                 rebuild,
                 database.layout.hasMissed(generation.no()),
-                database.rebuilds.hasDiscarded(rebuild),
+                database.rebuilds.hasDiscarded(rebuild) || hasGivenUpApplied(generation),
                 lacksAny(generation, database.parked.entities(generation, false)),
                 !rebuild.effects()
                         && database.layout
@@ -71,6 +71,18 @@ record RebuildCursors(MemoryDatabase database) {
         if (attachment.isCopy() && lacksAny(attachment, database.parked.entities(attachment, true))) {
             database.rebuilds.markDiscarded(attachment);
         }
+    }
+
+    /** Returns whether a new generation has given up a single event that the serving one has applied. */
+    private boolean hasGivenUpApplied(Attachment generation) {
+        return database.layout.layout().attachment(generation.declared()).stream()
+                .anyMatch(serving -> database.discards.values().stream()
+                        .anyMatch(discard -> MemoryEventDiscards.isAccepted(database, generation, discard)
+                                && !MemoryEventDiscards.isAccepted(database, serving, discard)
+                                && database.cursors
+                                                .gate(serving, discard.entityNo())
+                                                .orElse(0)
+                                        >= discard.version()));
     }
 
     private boolean lacksAny(Attachment generation, List<Long> entities) {

@@ -28,7 +28,7 @@ import java.util.function.BooleanSupplier;
 /**
  * Gives up one event that keeps failing, while it is retried, parked or pauses its partition, and while its owner may die. Another
  * failing entity may hold the cursor back. Exactly that event must be discarded and never be called again, and every other one
- * must arrive in order. If the event succeeds meanwhile, the answer must say so.
+ * must arrive in order. If the event succeeds meanwhile, the answer must say so. For a third of the seeds, it fails in a rebuild.
  */
 final class DiscardPhase {
     private static final long SECOND = Duration.ofSeconds(1).toNanos();
@@ -48,6 +48,7 @@ final class DiscardPhase {
     private final Map<EntityRef, Set<Long>> applied = new HashMap<>();
     private final int kind;
     private final boolean takesBatches;
+    private final boolean rebuilds;
     private final long poison;
     private final Outcome failure;
     private Runnable kill = () -> {};
@@ -64,6 +65,7 @@ final class DiscardPhase {
         this.database = MemoryDatabase.create(SteppingClock.over(scheduler::now, Instant.EPOCH));
         this.kind = random.nextInt(6);
         this.takesBatches = random.nextBoolean();
+        this.rebuilds = seed % 3 == 0;
         // A latest-only child never calls an older event.
         this.poison = isLatestOnly() ? VERSIONS : 1 + random.nextInt(VERSIONS);
         this.blocks = random.nextBoolean();
@@ -90,6 +92,9 @@ final class DiscardPhase {
                             tx, Append.to("asset", String.valueOf(i % ENTITIES)).event(Child.EVEN, i));
                 }
                 tx.commit();
+            }
+            if (rebuilds) {
+                applyAllAndRebuild(api);
             }
             await(
                     "the event fails",
@@ -121,14 +126,29 @@ final class DiscardPhase {
             blocks = false;
             await("the child catches up", () -> {
                 api.children().requeue(CHILD, BLOCKER);
-                return api.status().isDrained() && api.children().parked(CHILD).isEmpty();
+                return api.status().isDrained()
+                        && api.children().parked(CHILD).isEmpty()
+                        && api.rebuilds().latest(CHILD).stream()
+                                .allMatch(rebuild -> rebuild.state().isOver());
             });
             check(api.status().children().get(0));
         }
     }
 
+    private void applyAllAndRebuild(Fanout<MemoryTransaction> api) {
+        boolean blocksInRebuild = blocks;
+        blocks = false;
+        fixed = true;
+        await("the events arrive", () -> api.status().isDrained());
+        applied.clear();
+        blocks = blocksInRebuild;
+        fixed = false;
+        api.rebuilds().start(CHILD);
+    }
+
     private void check(Status.Child status) {
-        expect(status.discarded() == (discarded ? 1 : 0), "exactly that event is counted: " + status);
+        // The counts cover the log, and not the history.
+        expect(status.discarded() == (discarded && !rebuilds ? 1 : 0), "exactly that event is counted: " + status);
         for (int i = 0; i < ENTITIES; i++) {
             EntityRef entity = EntityRef.of("asset", String.valueOf(i));
             Set<Long> wanted = new HashSet<>(Set.of(1L, 2L, 3L));

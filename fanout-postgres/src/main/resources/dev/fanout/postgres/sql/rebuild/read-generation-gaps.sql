@@ -1,9 +1,19 @@
 -- Reads whether a new generation lacks events that the serving one has applied, or would drop its parked timer calls.
 -- Parameters: 1 rebuild
--- Reads: rebuild, attachment; parked_entity of the new generation, with two probes of gate_pkey each; parked_event of both
+-- Reads: rebuild, attachment; parked_entity of the new generation, with two probes of gate_pkey each; parked_event and
+--   event_discard of both
 -- Locks: nothing
 -- Returns whether it has missed records, discarded such an event, parked one, or replayed such calls; no row if the switch is forced.
-select n.missed, r.discarded,
+select n.missed,
+       r.discarded or exists (
+           select from ${schema}.event_discard d
+            where d.attachment = n.no and d.epoch = n.epoch and d.accepted
+              and d.version <= (select g.version from ${schema}.gate g where g.attachment = a.no and g.entity_no = d.entity_no
+                                 order by g.version desc limit 1)
+              and not exists (select from ${schema}.event_discard s
+                               where s.attachment = a.no and s.epoch = a.epoch and s.entity_no = d.entity_no
+                                 and s.version = d.version and s.accepted offset 0)
+           offset 0),
        exists (select from ${schema}.parked_entity b
                 where b.attachment = n.no
                   and coalesce((select g.version from ${schema}.gate g where g.attachment = a.no and g.entity_no = b.entity_no
