@@ -139,14 +139,16 @@ public enum ProblemKind {
             Remedy: Wait with `fanout rebuild --follow CHILD`."""),
     REBUILD_FAILING(Rule.VARIES, """
             A rebuild fails and retries. It is an error if the reset or backfill is stuck.
-            Remedy: Fix the cause, or run `fanout rebuild --cancel CHILD`."""),
+            Remedy: Fix the cause, give up the event that it names, or run `fanout rebuild --cancel CHILD`. A
+            [failing reset](rebuild.md#when-the-reset-fails) stops delivery, and cancelling it omits the parked events."""),
     REBUILD_STALLED(Rule.RUNTIME_WARNING, """
             Comparing or dropping a generation has failed or hung for a minute, or the child's delay was shortened
             during a blue/green rebuild.
             Remedy: See the owner's log or thread dump. After a change of delay, cancel the rebuild and start it
             again."""),
     REBUILD_INCOMPLETE(Rule.RUNTIME_WARNING, """
-            A rebuilt store [may lack pruned data](history.md#rebuild-after-latest). The subject is `CHILD`, or
+            A rebuilt store may lack [pruned data](history.md#rebuild-after-latest), or
+            [events from before its stream](history.md#events-from-before-a-stream). The subject is `CHILD`, or
             `CHILD@N` for a later generation.
             Remedy: Append the entities' current state and rebuild again, or call `fanout.resolve(kind, subject)`
             if the child needs none of it."""),
