@@ -3,7 +3,9 @@ package dev.fanout.redis;
 
 import static dev.fanout.redis.Script.bytes;
 
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +42,7 @@ record OwnHashes(Client client, KeyLayout layout) {
     private static final Script WRITTEN = new Script(IS_WRITTEN + " and 1");
     private static final Script REMOVE_WRITTEN = new Script(IS_WRITTEN + AND_DELETE);
     private static final Script REMOVE = new Script(HAS_VERSION + AND_DELETE);
+    private static final Script READABLE = new Script(HAS_VERSION + " and redis.call('HGET', key, 'value') and 1");
     private static final Script AUDITED =
             new Script(LOAD + "return (held or redis.call('HGET', key, 'value')) and not hasOtherFields(key) and 1");
 
@@ -53,8 +56,11 @@ record OwnHashes(Client client, KeyLayout layout) {
         return select(AUDITED, scanned);
     }
 
-    void removeWritten(List<String> scanned) {
-        select(REMOVE_WRITTEN, scanned);
+    /** Returns the keys that stay although they have both of the sink's fields. */
+    List<String> removeWritten(List<String> scanned) {
+        List<String> rest = new ArrayList<>(scanned);
+        rest.removeAll(Set.copyOf(select(REMOVE_WRITTEN, scanned)));
+        return select(READABLE, rest);
     }
 
     /** Removes the sink's fields at the key of one of its entities, also if the application has added others. */

@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import redis.clients.jedis.UnifiedJedis;
 import redis.clients.jedis.exceptions.JedisDataException;
 
@@ -162,7 +163,13 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
         unlink(markers.keys());
         client.scanHashes(layout.pattern(), page -> {
             // Both forms, because the sink may have had other options before.
-            hashes.removeWritten(page);
+            hashes.removeWritten(page).stream()
+                    .findFirst()
+                    .ifPresent(key -> LoggerFactory.getLogger(RedisSink.class)
+                            .warn(
+                                    "the reset keeps hashes that have other fields beside version and value, such as {}. If the sink wrote"
+                                            + " them, remove those two fields with HDEL and rebuild again",
+                                    key.replaceAll("\\p{Cntrl}", "?")));
             strings.removeAll(page);
         });
     }
