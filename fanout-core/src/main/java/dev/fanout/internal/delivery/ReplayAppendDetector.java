@@ -45,6 +45,7 @@ public final class ReplayAppendDetector implements BatchDelivery {
         Replay replay = CURRENT.get();
         if (replay != null
                 && (replay.wholeBatch || DeliveryScope.isReplay())
+                && !append.events().get(0).routes().isEmpty()
                 && !append.entity().tenant().equals(DOCUMENTS_TENANT)) {
             replay.appendedType.compareAndSet(null, append.events().get(0).type());
         }
@@ -79,7 +80,7 @@ public final class ReplayAppendDetector implements BatchDelivery {
                 child,
                 "the child appended '" + type + "' for a replayed event. Other children receive such events as new,"
                         + " and may repeat emails or payments",
-                "Cancel the rebuild if that is not intended. Skip the append when event.replayed() is true, or give it"
+                "If that is not intended, cancel a running rebuild. Skip the append when event.replayed() is true, or give it"
                         + " an idempotency key, which protects only events that were first appended with it. Check the"
                         + " receivers for duplicates, then run `fanout resolve replay_appended " + child + "`.");
         LOG.warn("child={} {}. {}", child, problem.cause(), problem.remedy());

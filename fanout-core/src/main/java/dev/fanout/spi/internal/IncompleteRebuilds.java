@@ -28,7 +28,8 @@ public final class IncompleteRebuilds {
                 "the rebuilt store may lack data: " + reason,
                 "Append the entities' current state, for example with importBaseline, and rebuild " + rebuild.child()
                         + " again. Use a new event type, which handlers with side effects ignore."
-                        + " If the child needs none of the missing events, call fanout.resolve(kind, subject).");
+                        + " If the child needs none of the missing events, as when you published them to another stream on"
+                        + " purpose, call fanout.resolve(kind, subject).");
         store.distances().report(problem, ProblemKind.UNTIL_RESOLVED);
     }
 

@@ -108,6 +108,14 @@ class ReplayAppendsTest {
     }
 
     @Test
+    void an_event_for_the_history_alone_is_silent() throws Exception {
+        billing = (order, tx) ->
+                fanout.append(tx, order.replayed() ? invoice(order).historyOnly() : invoice(order));
+        start(true);
+        assertSilent(rebuild(), ORDERS);
+    }
+
+    @Test
     void requested_side_effects_are_silent() throws Exception {
         start(true);
         assertSilent(rebuild(Option.SIDE_EFFECTS), 2 * ORDERS);
