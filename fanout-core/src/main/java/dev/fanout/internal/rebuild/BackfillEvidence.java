@@ -12,6 +12,7 @@ import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.FailureFacts;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -32,6 +33,9 @@ import java.util.concurrent.atomic.AtomicLong;
  *       have had to begin exactly at the first such event.
  * </ul>
  *
+ * <p>A short outage can look like each of these, so the run must have lasted a minute. The exception is the second case, if
+ * the child had applied other events of the same type, so that an earlier filter does not explain it.
+ *
  * <p>Only {@link #onOutcome} is called on other threads.
  */
 final class BackfillEvidence implements PoisonEvidence {
@@ -42,7 +46,9 @@ final class BackfillEvidence implements PoisonEvidence {
     private static final int SAMPLES_PER_PAGE = 64;
     private static final int MAX_SAMPLES = 1_024;
 
-    private record Sample(long version, Instant occurredAt) {}
+    private static final Duration MIN_RUN = Duration.ofMinutes(1);
+
+    private record Sample(long version, String type, Instant occurredAt) {}
 
     private final Store<?> store;
     private final BackfillTarget target;
@@ -59,23 +65,32 @@ final class BackfillEvidence implements PoisonEvidence {
     /** The newest event that was read, for some entities. */
     private final Map<Long, Sample> samples = new HashMap<>();
 
+    private final Set<String> receivedTypes = new HashSet<>();
+    private final long minRunNanos;
+    private long runBegan;
+    private boolean hasNewSamples;
     private Instant receivedSince = Instant.MAX;
     private boolean runFailedBefore;
     private boolean hasApplied;
 
-    BackfillEvidence(Store<?> store, BackfillTarget target, Upcasters upcasters) {
+    BackfillEvidence(Store<?> store, BackfillTarget target, Upcasters upcasters, Duration undecidedFor) {
+        this.minRunNanos = (undecidedFor.compareTo(MIN_RUN) < 0 ? undecidedFor : MIN_RUN).toNanos();
         this.store = store;
         this.target = target;
         this.upcasters = upcasters;
     }
 
     void onPage(List<LogRecord> page) {
+        hasNewSamples = true;
         int limit = Math.min(MAX_SAMPLES, samples.size() + SAMPLES_PER_PAGE);
         for (LogRecord record : page) {
             if (samples.size() < limit || samples.containsKey(record.entityNo())) {
                 samples.put(
                         record.entityNo(),
-                        new Sample(record.event().version(), record.event().occurredAt()));
+                        new Sample(
+                                record.event().version(),
+                                record.event().type(),
+                                record.event().occurredAt()));
             }
         }
     }
@@ -92,9 +107,7 @@ final class BackfillEvidence implements PoisonEvidence {
 
     @Override
     public boolean blames(LogRecord record, Outcome failure, int attempts) {
-        if (FailurePolicy.kindOf(failure) == FailureFacts.Kind.HANDLER && hasApplied()) {
-            return true;
-        }
+        long now = store.platform().nanoTime();
         Set<Object> traits =
                 Set.of(upcasters.finalType(record.event()), record.event().version());
         if (attempts == 1 && failedEvents.size() < MAX_TRAITS) {
@@ -103,10 +116,18 @@ final class BackfillEvidence implements PoisonEvidence {
         if (runEnded.getAndSet(false)) {
             traitsOfRun.addAll(traits);
             runFailedBefore = true;
+            runBegan = now;
         }
         traitsOfRun.retainAll(traits);
         runFailedBefore = runFailedBefore && failedBefore(record);
-        return runFailedBefore || (traitsOfRun.stream().anyMatch(this::alwaysFails) && !couldSwitchWithout(record));
+        if (now - runBegan < minRunNanos) {
+            return runFailedBefore
+                    && (target.attachment().isCopy()
+                            || receivedTypes.contains(record.event().type()));
+        }
+        return runFailedBefore
+                || (FailurePolicy.kindOf(failure) == FailureFacts.Kind.HANDLER && hasApplied())
+                || (traitsOfRun.stream().anyMatch(this::alwaysFails) && !couldSwitchWithout(record));
     }
 
     private boolean alwaysFails(Object trait) {
@@ -147,19 +168,17 @@ final class BackfillEvidence implements PoisonEvidence {
             return gate.parked() && gate.version() < event.version();
         }
         long gate = formerGates(Set.of(record.entityNo())).getOrDefault(record.entityNo(), 0L);
-        if (gate > 0) {
-            return gate < event.version();
-        }
-        if (receivedSince.isAfter(event.occurredAt())) {
+        if (hasNewSamples) {
             Map<Long, Long> gates = formerGates(samples.keySet());
             samples.forEach((entity, sample) -> {
-                if (gates.getOrDefault(entity, 0L) == sample.version()
-                        && sample.occurredAt().isBefore(receivedSince)) {
-                    receivedSince = sample.occurredAt();
+                if (gates.getOrDefault(entity, 0L) == sample.version()) {
+                    receivedTypes.add(sample.type());
+                    receivedSince = sample.occurredAt().isBefore(receivedSince) ? sample.occurredAt() : receivedSince;
                 }
             });
+            hasNewSamples = false;
         }
-        return !receivedSince.isAfter(event.occurredAt());
+        return gate > 0 ? gate < event.version() : !receivedSince.isAfter(event.occurredAt());
     }
 
     private Gate servingGate(LogRecord record) {

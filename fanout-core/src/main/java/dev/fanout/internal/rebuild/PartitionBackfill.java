@@ -108,7 +108,11 @@ public final class PartitionBackfill<T> {
         this.leaseGuard = cursorContext.leaseGuard();
         this.compactionCheck =
                 new CompactionCheck(store, backfillTarget, childRuntime.childFilter(), childRuntime.upcasters());
-        var evidence = new BackfillEvidence(store, backfillTarget, childRuntime.upcasters());
+        var evidence = new BackfillEvidence(
+                store,
+                backfillTarget,
+                childRuntime.upcasters(),
+                cursorContext.settings().undecidedFor());
         this.reader = new ResumableHistoryLogAdapter(
                 history,
                 ordered,

@@ -159,6 +159,22 @@ class RebuildPoisonTest extends VirtualScene {
         assertThat(applied(generation)).hasSize(201);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {100, 160})
+    void a_short_outage_parks_nothing_although_it_starts_at_a_version_or_looks_like_a_bug(int after) {
+        start(0, 100, 2);
+        fails = event -> applied(0).size() >= after;
+        failure = after == 100 ? UNSPECIFIC : Outcome.failed(new NullPointerException("no client"));
+        fanout.rebuilds().start(CHILD);
+        time.pass(SECOND.multipliedBy(12));
+        assertThat(applied(0)).hasSize(after);
+
+        fails = event -> false;
+
+        assertThat(result().parked()).isZero();
+        assertThat(applied(0)).hasSize(200);
+    }
+
     @Test
     void events_from_before_a_child_was_attached_do_not_count_as_parked() {
         start(0, 100, 1);

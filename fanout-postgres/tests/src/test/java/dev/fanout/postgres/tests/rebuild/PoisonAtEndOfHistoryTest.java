@@ -10,6 +10,7 @@ import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.Rebuild;
+import dev.fanout.Settings;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
@@ -19,6 +20,7 @@ import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
@@ -39,6 +41,7 @@ class PoisonAtEndOfHistoryTest {
     private final TestDatabase database;
     private final HikariDataSource pool;
     private volatile Predicate<Event> fails = event -> false;
+    private Settings settings = Engines.BRISK;
     private Fanout<Connection> fanout;
 
     PoisonAtEndOfHistoryTest(TestDatabase database) {
@@ -87,6 +90,7 @@ class PoisonAtEndOfHistoryTest {
 
     @Test
     void a_version_that_fails_for_all_entities_is_parked() throws Exception {
+        settings = settings.undecidedFor(Duration.ofSeconds(1));
         start(1);
         append(IntStream.range(0, 400).map(i -> i % 100));
         fails = event -> event.version() == 3;
@@ -112,7 +116,7 @@ class PoisonAtEndOfHistoryTest {
     }
 
     private void start(int concurrency) {
-        fanout = Fanout.builder(PostgresStore.of(pool)).settings(Engines.BRISK).stream(
+        fanout = Fanout.builder(PostgresStore.of(pool)).settings(settings).stream(
                         "users", s -> s.entities("user").partitions(1))
                 .child(CHILD, c -> c.of("users").transactional(new View()).concurrency(concurrency))
                 .build();
