@@ -10,7 +10,11 @@ create table fanout.stream (
     entity_types text[] not null,
     lane         integer not null,
     retention    interval not null, -- how long its records are kept; in microseconds, as delays are
-    sealed_sets  integer[] not null default '{}'::integer[],
+    sealed_sets  integer[] not null default 
+CASE
+    WHEN fanout.may_draw('stream'::text, 'fanout.stream_no_seq'::regclass) THEN '{}'::integer[]
+    ELSE NULL::integer[]
+END,
     history      text,
     PRIMARY KEY (no),
     UNIQUE (name),
@@ -35,6 +39,7 @@ create table fanout.entity (
     PRIMARY KEY (no, tenant),
     UNIQUE (tenant, type, id)
 ) with (fillfactor=80);
+CREATE TRIGGER check_drawn_number BEFORE INSERT ON fanout.entity FOR EACH ROW WHEN (new.no <= 2) EXECUTE FUNCTION fanout.check_drawn_number();
 
 -- table event (V1)
 -- No check constraints here and on entity: the executor parses their text anew for every statement.
@@ -43,7 +48,11 @@ create table fanout.event (
     seq         bigint not null generated always as identity,
     entity_no   bigint not null,
     version     bigint not null,
-    occurred_at timestamp with time zone not null default clock_timestamp(),
+    occurred_at timestamp with time zone not null default 
+CASE
+    WHEN fanout.may_draw('event'::text, 'fanout.event_seq_seq'::regclass) THEN clock_timestamp()
+    ELSE NULL::timestamp with time zone
+END,
     id          uuid not null,
     size        integer not null, -- bytes of payload and headers as they are read: what slab caps count
     span        integer, -- with a key: how many events that append wrote, this one the first
@@ -97,18 +106,19 @@ create sequence fanout.outbox_lane_6 as bigint increment 1 cache 1;
 -- sequence outbox_lane_7 (V1)
 create sequence fanout.outbox_lane_7 as bigint increment 1 cache 1;
 
--- function outbox_id (V1, V27)
+-- function outbox_id (V1, V27, V44)
 -- Draws the next outbox id of a lane; null, which the outbox refuses, for a lane that there is not.
 -- MUST stay one expression of SQL, with neither STRICT nor SET: so the planner puts it in the caller's place, and there is no call.
 -- outbox_id() as in V1, whose rules still apply. The planner folds the array into one constant.
+-- Also checks the sequences, because a child stream writes outbox rows without events.
 CREATE OR REPLACE FUNCTION fanout.outbox_id(p_lane integer)
  RETURNS bigint
  LANGUAGE sql
 AS $function$
-    select pg_catalog.nextval((array[
+    select case when fanout.may_draw(null, null) then pg_catalog.nextval((array[
         'fanout.outbox_lane_0', 'fanout.outbox_lane_1', 'fanout.outbox_lane_2', 'fanout.outbox_lane_3',
         'fanout.outbox_lane_4', 'fanout.outbox_lane_5', 'fanout.outbox_lane_6', 'fanout.outbox_lane_7'
-    ]::pg_catalog.regclass[])[p_lane + 1])
+    ]::pg_catalog.regclass[])[p_lane + 1]) end
 $function$;
 
 -- table log (V1)
@@ -135,6 +145,7 @@ create table fanout.frontier (
     looked_at    timestamp with time zone not null default now(),
     PRIMARY KEY (lane, no)
 ) with (autovacuum_vacuum_threshold=1000, autovacuum_vacuum_scale_factor=0, vacuum_truncate=off);
+CREATE TRIGGER expire_sequence_check AFTER INSERT ON fanout.frontier FOR EACH ROW WHEN (current_setting('session_replication_role'::text) = 'replica'::text) EXECUTE FUNCTION fanout.expire_sequence_check();
 
 -- table attachment (V1)
 -- A child attached to a stream. Each attachment has a number of its own, never given again: cursors, gates and parked events hang
@@ -149,7 +160,11 @@ create table fanout.attachment (
     delay             interval not null default '00:00:00'::interval, -- how old a record must be; in microseconds, never in days of 23 or 25 hours
     paused            boolean not null default false,
     declared          jsonb not null,
-    attached_at       timestamp with time zone not null default clock_timestamp(),
+    attached_at       timestamp with time zone not null default 
+CASE
+    WHEN fanout.may_draw('attachment'::text, 'fanout.attachment_no_seq'::regclass) THEN clock_timestamp()
+    ELSE NULL::timestamp with time zone
+END,
     needs_rebuild     boolean not null default false, -- records were gone before its cursor got to them
     missed            boolean not null default false, -- they were gone before this attachment got them, or before who publishes its stream did
     detached_at       timestamp with time zone, -- sticky: a process that still declares the child does not attach it again

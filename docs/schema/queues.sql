@@ -22,7 +22,11 @@ create table fanout.queue_instance (
     change        bigint not null,
     lost          bigint not null default 0, -- records that the stream removed before it had caught up with them
     discarded     bigint not null default 0, -- parked events that were given up
-    registered_at timestamp with time zone not null default clock_timestamp(),
+    registered_at timestamp with time zone not null default 
+CASE
+    WHEN fanout.may_draw('queue_instance'::text, 'fanout.queue_instance_no_seq'::regclass) THEN clock_timestamp()
+    ELSE NULL::timestamp with time zone
+END,
     removed_at    timestamp with time zone,
     queue         integer not null,
     in_flight     integer not null, -- how many items may be claimed at a time
@@ -41,6 +45,7 @@ create table fanout.queue_instance (
 );
 CREATE INDEX queue_instance_function ON fanout.queue_instance USING btree (queue, function) WHERE removed_at IS NULL AND function IS NOT NULL;
 CREATE INDEX queue_instance_removed ON fanout.queue_instance USING btree (removed_at) WHERE removed_at IS NOT NULL;
+CREATE TRIGGER check_drawn_number BEFORE INSERT OR UPDATE OF change ON fanout.queue_instance FOR EACH ROW EXECUTE FUNCTION fanout.check_drawn_number();
 CREATE UNIQUE INDEX queue_instance_change ON fanout.queue_instance USING btree (queue, change);
 CREATE UNIQUE INDEX queue_instance_id ON fanout.queue_instance USING btree (queue, tenant, id) WHERE removed_at IS NULL;
 
@@ -53,7 +58,11 @@ create table fanout.queue_item (
     no          bigint not null generated always as identity,
     entity_no   bigint not null,
     version     bigint not null,
-    enqueued_at timestamp with time zone not null default clock_timestamp(),
+    enqueued_at timestamp with time zone not null default 
+CASE
+    WHEN fanout.may_draw('queue_item'::text, 'fanout.queue_item_no_seq'::regclass) THEN clock_timestamp()
+    ELSE NULL::timestamp with time zone
+END,
     tenant      text not null,
     PRIMARY KEY (instance, no),
     FOREIGN KEY (entity_no, tenant) REFERENCES fanout.entity(no, tenant),

@@ -138,13 +138,14 @@ begin
 end
 $function$;
 
--- function sequence_marks (V8, V23)
+-- function sequence_marks (V8, V23, V44)
 -- Every sequence of the schema, with the highest of its values that the data refers to (null: none). A test compares the list with
 -- the catalog. Rows that outlive their parent count too: a new attachment must not inherit an old one's gates.
 --
 -- All reads are index probes or scans of small tables, except for queue items (three probes per instance) and rollup parts (no
 -- index on the number). p_sample limits those two to that many instances and parts; null reads all.
 -- As in V8, with the sequence of document_job, so that raise_sequences and the doctor cover it after a data-only restore.
+-- Also counts the rows that refer to pruned entities and events. sequence_check is behind while it refuses writes.
 CREATE OR REPLACE FUNCTION fanout.sequence_marks(p_sample integer)
  RETURNS TABLE(sequence regclass, highest bigint)
  LANGUAGE sql
@@ -152,37 +153,11 @@ CREATE OR REPLACE FUNCTION fanout.sequence_marks(p_sample integer)
  SET enable_seqscan TO 'off'
  SET jit TO 'off'
 AS $function$
-    select pg_catalog.pg_get_serial_sequence('fanout.' || m.name, m.key)::regclass, m.highest
-      from (values
-          ('stream', 'no', greatest((select max(no) from fanout.stream), (select max(stream) from fanout.log),
-                                    (select max(stream) from fanout.tenant_log), (select max(stream) from fanout.pruned))::bigint),
-          ('entity', 'no', greatest((select max(no) from fanout.entity), (select max(last_entity) from fanout.attachment),
-                                    (select max(last_entity) from fanout.rebuild))),
-          ('event', 'seq', (select max(seq) from fanout.event)),
-          ('frontier', 'no', (select max((select max(f.no) from fanout.frontier f where f.lane = l.lane))
-                                from pg_catalog.generate_series(0, 7) l (lane))),
-          ('attachment', 'no', greatest((select max(no) from fanout.attachment), (select max(attachment) from fanout.cursor),
-                                        (select max(attachment) from fanout.gate),
-                                        (select max(attachment) from fanout.parked_entity),
-                                        (select max(attachment) from fanout.parked_event),
-                                        (select max(attachment) from fanout.queue_behind),
-                                        (select max(greatest(attachment, before)) from fanout.predecessor),
-                                        (select max(attachment) from fanout.rebuild))),
-          ('node', 'id', greatest((select max(id) from fanout.node), (select max(node) from fanout.lease))),
-          ('rebuild', 'no', (select max(no) from fanout.rebuild)),
-          ('queue', 'no', (select max(no) from fanout.queue)),
-          ('queue_instance', 'no', greatest((select max(no) from fanout.queue_instance),
-                                            (select max(instance) from fanout.queue_flight),
-                                            (select max(instance) from fanout.queue_behind))),
-          ('queue_item', 'no', (select max(greatest(
-                                           (select max(q.no) from fanout.queue_item q where q.instance = i.no),
-                                           (select max(h.no) from fanout.queue_held h where h.instance = i.no),
-                                           (select greatest(f.floor - 1, (select max(n) from pg_catalog.unnest(f.items) n))
-                                              from fanout.queue_flight f where f.instance = i.no order by f.step desc limit 1)))
-                                  from (select no from fanout.queue_instance order by no desc limit p_sample) i)),
-          ('rollup_part', 'no', (select max(p.no) from (select no from fanout.rollup_part limit p_sample) p)),
-          ('document_job', 'no', (select max(no) from fanout.document_job))
-      ) m (name, key, highest)
+    select pg_catalog.pg_get_serial_sequence('fanout.' || t.name,
+               case t.name when 'event' then 'seq' when 'node' then 'id' else 'no' end)::regclass,
+           fanout.highest_number(t.name, p_sample)
+      from pg_catalog.unnest(array['stream', 'entity', 'event', 'frontier', 'attachment', 'node', 'rebuild', 'queue',
+                                   'queue_instance', 'queue_item', 'rollup_part', 'document_job']) t (name)
     union all
     select 'fanout.queue_change'::regclass,
            (select max((select max(i.change) from fanout.queue_instance i where i.queue = q.no)) from fanout.queue q)
@@ -191,6 +166,8 @@ AS $function$
            greatest((select max(o.id) from fanout.outbox o where o.lane = l.lane),
                     (select f.mark from fanout.frontier f where f.lane = l.lane order by f.no desc limit 1))
       from pg_catalog.generate_series(0, 7) l (lane)
+    union all
+    select 'fanout.sequence_check'::regclass, case when c.last_value = 0 then 1 end from fanout.sequence_check c
 $function$;
 
 -- function sequence_next (V8)
@@ -228,11 +205,12 @@ AS $function$
             and s.next <= greatest(f.mark, (select max(o.id) from fanout.outbox o where o.lane = l.lane)))
 $function$;
 
--- function raise_sequences (V8)
+-- function raise_sequences (V8, V44)
 -- Raises every sequence that is behind its data, as after logical replication or a restore of the rows alone, and returns the
 -- names. Takes no lock that a writer would notice unless there is something to repair. SECURITY DEFINER, so that any process
 -- that opens the store can repair it; a caller cannot make it do anything else. Fails with FO008 and the statements to run if the
 -- function's owner may not alter a sequence.
+-- Also ends the refusal of writes, and keeps the outbox in version order.
 CREATE OR REPLACE FUNCTION fanout.raise_sequences(p_sample integer)
  RETURNS SETOF text
  LANGUAGE plpgsql
@@ -260,6 +238,8 @@ begin
     begin
         -- In the order of an append, so that appenders wait here and hold no sequence meanwhile.
         lock table fanout.entity, fanout.outbox in share row exclusive mode;
+        -- Waits for every transaction that has checked the sequences, so that none records a refusal after the repair.
+        alter sequence fanout.sequence_check restart;
         v_lanes := array(select * from fanout.misnumbered_lanes());
         for v_mark in select * from fanout.sequence_marks(null) loop
             if v_mark.highest >= fanout.sequence_next(v_mark.sequence) then
@@ -271,12 +251,17 @@ begin
             end if;
         end loop;
 
-        -- Moves the waiting rows above the frontier, in the order of their events, which is version order per entity.
+        -- Moves the waiting rows above the frontier, in the order of their events. An event whose seq is too low follows
+        -- the earlier versions of its entity.
         foreach v_lane in array v_lanes loop
             v_first := fanout.outbox_id(v_lane);
             update fanout.outbox o set id = v_first + n.nth
-              from (select w.id, row_number() over (order by w.event_seq, w.id) - 1 as nth
-                      from fanout.outbox w where w.lane = v_lane) n
+              from (select w.id, row_number() over (order by w.seq, w.version, w.id) - 1 as nth
+                      from (select u.id, e.version, max(u.event_seq) over (partition by e.entity_no order by e.version) as seq
+                              from fanout.outbox u
+                              left join lateral (select v.entity_no, v.version from fanout.event v
+                                                  where v.seq = u.event_seq limit 1) e on true
+                             where u.lane = v_lane) w) n
              where o.lane = v_lane and o.id = n.id;
             get diagnostics v_rows = row_count;
             perform setval(('fanout.outbox_lane_' || v_lane)::regclass, v_first + v_rows);
@@ -306,5 +291,188 @@ begin
 exception
     when insufficient_resources or operator_intervention or system_error then raise;
     when others then return 0;
+end
+$function$;
+
+-- sequence sequence_check (V44)
+-- The result of the last comparison of the sequences with their data: server_stamp() if none was behind, and 0 if writes are refused
+-- until raise_sequences runs. Any other value makes the next write compare them.
+-- A sequence, because it is lost together with the others, survives a rollback, and costs one buffer to read.
+create sequence fanout.sequence_check as bigint increment 1 cache 1;
+
+-- function server_stamp (V44)
+-- Identifies this run of the server and this copy of the schema, so that a copied value of sequence_check proves nothing.
+-- IMMUTABLE, so that the planner computes it once: no plan outlives either.
+CREATE OR REPLACE FUNCTION fanout.server_stamp()
+ RETURNS bigint
+ LANGUAGE plpgsql
+ IMMUTABLE
+AS $function$
+begin
+    return (pg_catalog.date_part('epoch', pg_catalog.pg_postmaster_start_time()) * 1000000)::bigint
+           + 'fanout.sequence_check'::pg_catalog.regclass::pg_catalog.oid::bigint;
+end
+$function$;
+
+-- function highest_number (V44)
+-- The highest number of a table's identity column that the data refers to. sequence_marks describes p_sample.
+CREATE OR REPLACE FUNCTION fanout.highest_number(p_table text, p_sample integer)
+ RETURNS bigint
+ LANGUAGE plpgsql
+ STABLE
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+begin
+    case p_table
+    when 'stream' then
+        return greatest((select max(no) from fanout.stream), (select max(stream) from fanout.log),
+                        (select max(stream) from fanout.tenant_log), (select max(stream) from fanout.pruned));
+    when 'entity' then
+        return greatest((select max(no) from fanout.entity), (select max(entity_no) from fanout.event),
+                        (select max(last_entity) from fanout.rebuild), (select max(last_entity) from fanout.attachment),
+                        (select max(last_entity) from fanout.expired_type),
+                        (select max((select max(g.entity_no) from fanout.gate g where g.attachment = a.no))
+                           from (select no from fanout.attachment union all select before from fanout.predecessor) a));
+    when 'event' then
+        -- The last record of a partition that has ended outlives its event.
+        return greatest((select max(seq) from fanout.event),
+                        (select max((select l.event_seq from fanout.log l where l.stream = s.no and l.partition = p.no
+                                      order by l.position desc limit 1))
+                           from fanout.stream s, pg_catalog.generate_series(0, s.partitions - 1) p (no)));
+    when 'frontier' then
+        return (select max((select max(f.no) from fanout.frontier f where f.lane = l.lane))
+                  from pg_catalog.generate_series(0, 7) l (lane));
+    when 'attachment' then
+        return greatest((select max(no) from fanout.attachment), (select max(attachment) from fanout.cursor),
+                        (select max(attachment) from fanout.gate), (select max(attachment) from fanout.parked_entity),
+                        (select max(attachment) from fanout.parked_event), (select max(attachment) from fanout.queue_behind),
+                        (select max(greatest(attachment, before)) from fanout.predecessor),
+                        (select max(attachment) from fanout.rebuild));
+    when 'node' then
+        return greatest((select max(id) from fanout.node), (select max(node) from fanout.lease));
+    when 'rebuild' then
+        return (select max(no) from fanout.rebuild);
+    when 'queue' then
+        return (select max(no) from fanout.queue);
+    when 'queue_instance' then
+        return greatest((select max(no) from fanout.queue_instance), (select max(instance) from fanout.queue_flight),
+                        (select max(instance) from fanout.queue_behind));
+    when 'queue_item' then
+        return (select max(greatest((select max(q.no) from fanout.queue_item q where q.instance = i.no),
+                                    (select max(h.no) from fanout.queue_held h where h.instance = i.no),
+                                    (select greatest(f.floor - 1, (select max(n) from pg_catalog.unnest(f.items) n))
+                                       from fanout.queue_flight f where f.instance = i.no order by f.step desc limit 1)))
+                  from (select no from fanout.queue_instance order by no desc limit p_sample) i);
+    when 'rollup_part' then
+        return (select max(p.no) from (select no from fanout.rollup_part limit p_sample) p);
+    when 'document_job' then
+        return (select max(no) from fanout.document_job);
+    end case;
+end
+$function$;
+
+-- function refuse_writes (V44)
+-- Fails, and makes later writes fail too. Each refused write uses up numbers, so a sequence would otherwise catch up while another
+-- transaction still holds a number that is taken. Only the owner has the privilege to run it.
+-- Every release treats an SQLSTATE of class 53 as an outage of the database.
+CREATE OR REPLACE FUNCTION fanout.refuse_writes()
+ RETURNS void
+ LANGUAGE plpgsql
+AS $function$
+begin
+    perform pg_catalog.setval('fanout.sequence_check', 0);
+    raise exception using errcode = '53000', message =
+        'fanout''s sequences are behind their data, as after a move by logical replication, so this write could be lost or misrouted.'
+        ' A node raises them when it starts or detects the move. To raise them now, run: select fanout.raise_sequences(null);';
+end
+$function$;
+
+-- function check_sequences (V44)
+-- Returns true, or fails if a sequence is behind. Once all have passed on this server, compares only that of p_table.
+-- SECURITY DEFINER, because the writer's privileges or row-level security can hide the data.
+-- MUST read the data before the sequence: a value drawn in between would otherwise look as if it were ahead.
+CREATE OR REPLACE FUNCTION fanout.check_sequences(p_table text)
+ RETURNS boolean
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET jit TO 'off'
+AS $function$
+declare
+    v_state bigint := pg_sequence_last_value('fanout.sequence_check');
+begin
+    if v_state = 0 then
+        perform fanout.refuse_writes();
+    elsif v_state is distinct from fanout.server_stamp() then
+        perform fanout.refuse_writes() from fanout.sequence_marks(2000) m
+          where case when m.highest > 0 then m.highest >= fanout.sequence_next(m.sequence) end;
+        perform setval('fanout.sequence_check', fanout.server_stamp());
+    elsif p_table is not null then
+        if fanout.highest_number(p_table, 2000)
+           > pg_sequence_last_value(pg_get_serial_sequence('fanout.' || p_table, case p_table when 'event' then 'seq' else 'no' end)) then
+            perform fanout.refuse_writes();
+        end if;
+    end if;
+    return true;
+end
+$function$;
+
+-- function may_draw (V44)
+-- Returns true, or fails if a sequence is behind. Reads no table, unless the sequences are unchecked on this server, or p_sequence
+-- has just returned one of its first two numbers, as it does after RESTART or setval(.., 1). Both arguments may be null.
+-- MUST stay one expression of SQL, with neither STRICT nor SET, so that the planner inlines it.
+CREATE OR REPLACE FUNCTION fanout.may_draw(p_table text, p_sequence regclass)
+ RETURNS boolean
+ LANGUAGE sql
+AS $function$
+    select case when pg_catalog.pg_sequence_last_value('fanout.sequence_check') = fanout.server_stamp()
+                     and case when pg_catalog.has_sequence_privilege(p_sequence, 'usage')
+                              then pg_catalog.pg_sequence_last_value(p_sequence) <= 2 end is not true
+                then true
+                else fanout.check_sequences(p_table) end
+$function$;
+
+-- function check_drawn_number (V44)
+-- Checks the two numbers that no default covers: the change of a queue instance, and an entity's number after a restart of its
+-- sequence alone. A row that a restore loads passes, because its session has not drawn the number.
+CREATE OR REPLACE FUNCTION fanout.check_drawn_number()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+begin
+    if tg_table_name = 'entity' then
+        if new.no = currval('fanout.entity_no_seq') then
+            perform fanout.refuse_writes() from fanout.entity e where e.no = new.no and e.tenant <> new.tenant;
+            perform fanout.check_sequences('entity');
+        end if;
+    elsif new.change = currval('fanout.queue_change') then
+        perform fanout.refuse_writes()
+          where (select max(i.change) from fanout.queue_instance i where i.queue = new.queue) > pg_sequence_last_value('fanout.queue_change');
+    end if;
+    return new;
+exception when object_not_in_prerequisite_state then
+    return new;
+end
+$function$;
+
+-- function expire_sequence_check (V44)
+-- Replicated rows leave the sequences behind again, also on a server that has passed the check, as before a move back.
+-- The trigger is on frontier, which changes whenever events flow, so that appends do not pay for it.
+CREATE OR REPLACE FUNCTION fanout.expire_sequence_check()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+begin
+    if pg_sequence_last_value('fanout.sequence_check') > 1 then
+        perform setval('fanout.sequence_check', 1);
+    end if;
+    return null;
 end
 $function$;

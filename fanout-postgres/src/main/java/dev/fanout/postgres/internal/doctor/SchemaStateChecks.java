@@ -24,6 +24,8 @@ final class SchemaStateChecks {
 
     private record Lagging(String name, boolean certain, String remedy) {}
 
+    private record Shared(String entities, String remedy) {}
+
     void checkVersion(Report report) throws SQLException {
         if (!server.installed()) {
             reportNotInstalled(report);
@@ -120,6 +122,17 @@ final class SchemaStateChecks {
                             + " may not read them: " + Report.list(unreadable) + ".",
                     "Run as the schema's owner, and then run the doctor again:",
                     "grant select on all sequences in schema " + schema.quoted() + " to " + server.role() + ";");
+        }
+        for (Shared shared : database.query(
+                "doctor/shared-entity-numbers",
+                row -> new Shared(row.getString("entities"), row.getString("remedy")))) {
+            report.add(
+                    Severity.ERROR,
+                    "Entities share a number from a sequence that was behind, so their tenants can receive each other's events: "
+                            + shared.entities() + ".",
+                    "Stop the application, and run this as the schema's owner, with the tenant of the entity that was created"
+                            + " last in place of <tenant>. Then rebuild the children of both entities.",
+                    shared.remedy());
         }
     }
 

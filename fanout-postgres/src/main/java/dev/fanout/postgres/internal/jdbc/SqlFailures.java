@@ -25,6 +25,9 @@ public final class SqlFailures {
 
     private static final Set<String> RESULT_TOO_LARGE = Set.of("54000", "53200");
 
+    /** The state that the function refuse_writes raises. */
+    private static final String SEQUENCES_BEHIND = "53000";
+
     private static final int MAX_CAUSES = 10;
 
     private SqlFailures() {}
@@ -36,7 +39,9 @@ public final class SqlFailures {
         }
         String why = readOnly(failure)
                 ? StandbyGuard.REFUSED
-                : "the database can't be reached or the connection was lost: " + reason(failure);
+                : state(failure).equals(SEQUENCES_BEHIND)
+                        ? reason(failure)
+                        : "the database can't be reached or the connection was lost: " + reason(failure);
         return new StoreUnavailableException(what + ": " + why, failure);
     }
 

@@ -72,6 +72,7 @@ record Migration(String version, String script, int checksum) {
         "V41__event_discards.sql",
         "V42__failure_facts.sql",
         "V43__ordered_batches.sql",
+        "V44__sequence_check.sql",
     };
 
     static int count() {
