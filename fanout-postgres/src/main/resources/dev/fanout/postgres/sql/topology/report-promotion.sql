@@ -2,6 +2,7 @@
 -- report removes the rebuild mark, or renews the acceptance of an earlier loss. A mismatch removes the note, and undoes that.
 -- Skips a child that has another reason for its mark, or a rebuild, whose deliveries the evidence does not cover.
 -- The first :recent records need only their event. A record that retention removed is proved by a later one of the old primary.
+-- The last record of an ended partition outlives its event (pruning-guards.sql), so its position and time identify it.
 -- Reads: log by primary key and event by (entity, version), once per record · Writes: attachment · Locks: that row
 -- Returns whether the proof is complete.
 with noted as (
@@ -27,7 +28,10 @@ with noted as (
                                      where g.stream = n.stream and g.partition = r.partition and g.position >= r.position
                                      order by g.position limit 1) l on true
                 where (r.nth <= :recent and e.seq is not null
-                       or l.position = r.position and l.event_seq = e.seq
+                       or l.position = r.position
+                          and (l.event_seq = e.seq
+                               or l.committed_at < n.began_at
+                                  and not exists (select from ${schema}.event v where v.seq = l.event_seq offset 0))
                           and (pg_catalog.date_part('epoch', l.committed_at) * 1000000)::bigint = r.micros
                        or l.position > r.position and l.committed_at < n.began_at) is not true) as matches
       from noted n
