@@ -667,6 +667,23 @@ public final class Fanout<T> implements AutoCloseable {
         engine.restored();
     }
 
+    /**
+     * Confirms that the last move of the database, such as {@code pg_upgrade} or a cut-over by logical replication,
+     * lost no commit. fanout cannot tell such a move from a restore, so it marks every child with an external store as
+     * needing a rebuild. Call this once on the new database, before or after {@link #start()}, to remove those marks.
+     * Never call it at every start, because it would hide a real restore.
+     *
+     * <p>A child stays marked if it has another cause, if it was being rebuilt, if fanout has found that commits were
+     * lost, or if an operator has since called {@link #restored()} or accepted the loss.
+     *
+     * @return the sorted names of the children whose problem {@code needs_rebuild} has ended
+     * @throws StoreUnavailableException if the database is unreachable
+     * @since 0.9.0
+     */
+    public List<String> upgraded() {
+        return engine.upgraded();
+    }
+
     /** Closes the engine, waiting up to {@link #CLOSE_TIMEOUT} for running deliveries. */
     @Override
     public void close() {

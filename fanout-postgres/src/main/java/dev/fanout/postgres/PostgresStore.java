@@ -207,7 +207,7 @@ public final class PostgresStore implements Store<Connection> {
         extensions.register(ItemRetries.class, new PostgresItemRetries(storeContext));
         extensions.register(LogHeads.class, log);
         extensions.register(LogProbes.class, new PostgresLogProbes(storeContext));
-        extensions.register(Promotions.class, new PostgresPromotions(storeContext));
+        extensions.register(Promotions.class, new PostgresPromotions(storeContext, attachments));
         extensions.register(NodeVersions.class, leases);
         extensions.register(ParkedSelections.class, parked);
         extensions.register(RateLimitRecords.class, new PostgresRateLimits(storeContext));

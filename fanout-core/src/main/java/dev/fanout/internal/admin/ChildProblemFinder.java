@@ -35,6 +35,7 @@ import dev.fanout.spi.internal.FailureFacts.Failure;
 import dev.fanout.spi.internal.FailureFacts.Kind;
 import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.spi.internal.Promotions;
 import dev.fanout.spi.internal.RebuildProblems;
 import dev.fanout.spi.internal.ScheduledRetries;
 import dev.fanout.spi.internal.ScheduledRetries.Waiting;
@@ -79,6 +80,7 @@ final class ChildProblemFinder {
     private int causeQueries;
     private @Nullable ThrottledChildren throttled;
     private @Nullable List<Waiting> waiting;
+    private @Nullable List<String> unconfirmed;
 
     /** A child with its partitions and its running rebuild. */
     private record Subject(Attachment attachment, List<Status.Child> partitions, Optional<Rebuild> rebuild) {
@@ -528,20 +530,26 @@ final class ChildProblemFinder {
             cause += ". Its last rebuild was cancelled: " + RebuildProblems.AFTER_CANCEL;
         }
         ProblemKind kind = lost > 0 ? ProblemKind.LOST_RECORDS : ProblemKind.NEEDS_REBUILD;
+        String resolve = "`fanout resolve " + kind.id();
+        String remedy = "Run `fanout rebuild " + name + "`, or accept the loss with " + resolve + " " + name + "`.";
         if (Set.of("STREAM", "QUEUE").contains(child.attachment().kind())
                 || live.stream().anyMatch(node -> Announcements.lacksReset(node, name))) {
-            String resolve = "`fanout resolve " + kind.id();
-            String remedy = "Check its effects, because it has no reset() for a rebuild. Then accept the loss with "
+            remedy = "Check its effects, because it has no reset() for a rebuild. Then accept the loss with "
                     + resolve + " " + name + "`, or for every child with " + resolve
                     + " --all`. Resolving delivers no missed event.";
-            return Optional.of(kind.problem(name, name + " needs a rebuild", cause, remedy));
         }
-        return Optional.of(kind.problem(
-                name,
-                name + " needs a rebuild",
-                cause,
-                "Run `fanout rebuild " + name + "`, or accept the loss with `fanout resolve " + kind.id() + " " + name
-                        + "`."));
+        if (unconfirmed == null) {
+            unconfirmed = store.extension(Promotions.class)
+                    .map(Promotions::unconfirmed)
+                    .orElse(List.of());
+        }
+        if (unconfirmed.contains(name)) {
+            cause = "the database was restored, upgraded or moved, and fanout cannot know whether commits were lost";
+            remedy =
+                    "After a planned upgrade or switchover that lost nothing, run `fanout upgraded` once for all children."
+                            + " After a restore or failover: " + remedy;
+        }
+        return Optional.of(kind.problem(name, name + " needs a rebuild", cause, remedy));
     }
 
     private Optional<Problem> parked(Subject child) {

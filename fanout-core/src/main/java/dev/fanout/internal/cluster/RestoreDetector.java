@@ -50,8 +50,9 @@ public final class RestoreDetector {
         } else if (known != NONE && incarnation.no() != known) {
             onRestore.run();
             LOG.warn(
-                    "incarnation={} the database was restored, or a standby promoted: children with external stores may hold"
-                            + " lost events, and are marked to be rebuilt unless the nodes prove that they hold none",
+                    "incarnation={} the database was restored, upgraded or moved, or a standby promoted: if commits were lost,"
+                            + " external stores may hold their events, so those children are marked to be rebuilt. After a"
+                            + " planned upgrade that lost nothing, run `fanout upgraded`",
                     incarnation.no());
             listener.restored(incarnation.no());
         }

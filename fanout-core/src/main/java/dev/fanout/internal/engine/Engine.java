@@ -18,6 +18,7 @@ import dev.fanout.internal.topology.StrictOrderValidator;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.Promotions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -396,6 +397,14 @@ public final class Engine<T> {
     /** Returns the layout, or empty before the store is open. */
     public Optional<Layout> layout() {
         return services.layoutCache().current(running);
+    }
+
+    /** Removes the marks of the last move of the database. */
+    public List<String> upgraded() {
+        return requireOpen()
+                .extension(Promotions.class)
+                .map(Promotions::confirm)
+                .orElse(List.of());
     }
 
     /** Begins a new incarnation at an operator's request. A running node follows up when its survey shows the incarnation. */

@@ -111,7 +111,8 @@ public enum ProblemKind {
             The store is incomplete or wrong, [for example](rebuild.md#when-a-child-needs-a-rebuild) after a
             database restore.
             Remedy: Run `fanout rebuild CHILD`. For handlers without `reset()`, check their effects and run
-            `fanout resolve needs_rebuild --all`."""),
+            `fanout resolve needs_rebuild --all`. After a [PostgreSQL upgrade](postgres-upgrade.md) that lost
+            nothing, run `fanout upgraded` instead."""),
     LATE_START(Rule.ERROR_BUT_HEALTHY, """
             A `fromBeginning()` projection lacks the oldest events, which the log no longer held.
             Remedy: Rebuild it, or remove `fromBeginning()`."""),

@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 
-/** Removes the rebuild mark that the promotion of a standby set, once the nodes have proved that a child saw no lost event. */
+/**
+ * Removes the rebuild mark that a move of the database set. After the promotion of a standby, the nodes can prove that a child saw
+ * no lost event. After any other move they can only disprove it, and an operator must confirm it.
+ */
 public interface Promotions {
 
     /** Identifies a log record without its content. */
@@ -31,9 +34,15 @@ public interface Promotions {
 
     /**
      * Compares a node's evidence with the database. A mismatch leaves the child marked, or marks it again. Does nothing unless a
-     * promotion began the current incarnation. Idempotent.
+     * move began the current incarnation. Idempotent.
      *
      * @return whether the proof is complete
      */
     boolean report(Witness witness, Evidence evidence);
+
+    /** Returns the children that are reported only because of the last move, for which no node has found a loss. */
+    List<String> unconfirmed();
+
+    /** Begins the move's incarnation if no node has, completes the {@link #unconfirmed()} proofs, and returns their children. */
+    List<String> confirm();
 }

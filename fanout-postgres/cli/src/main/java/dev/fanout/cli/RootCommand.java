@@ -34,6 +34,7 @@ import picocli.CommandLine.Option;
             CancelTimerCommand.class,
             EraseCommand.class,
             RestoredCommand.class,
+            UpgradedCommand.class,
             SchemaCommands.Migrate.class,
             SchemaCommands.Validate.class,
             SchemaCommands.Script.class,

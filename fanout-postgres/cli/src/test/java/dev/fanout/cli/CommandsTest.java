@@ -297,6 +297,19 @@ class CommandsTest {
     }
 
     @Test
+    void upgraded_removes_the_marks_of_a_move_but_not_of_a_reported_restore() throws Exception {
+        app.fanout.stop(Duration.ofSeconds(10));
+        database.execute("update fanout.incarnation set system = system - 1");
+        run("upgraded").exits(5);
+        assertThat(run("upgraded --yes").exits(0).out())
+                .contains("Confirmed for search.")
+                .doesNotContain("Still marked");
+
+        run("restored --yes").exits(0);
+        assertThat(run("upgraded --yes").exits(0).out()).contains("No child awaits", "Still marked", "search");
+    }
+
+    @Test
     void restored_marks_the_projection_and_rebuild_repairs_it() throws Exception {
         app.deliver(A);
         assertThat(run("restored --yes").exits(0).out()).contains("fanout rebuild search");

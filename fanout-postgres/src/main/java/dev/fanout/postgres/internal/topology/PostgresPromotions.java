@@ -3,14 +3,46 @@ package dev.fanout.postgres.internal.topology;
 
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.spi.Attachments;
 import dev.fanout.spi.internal.Promotions;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Keeps the state of each child's proof under the key {@code promotion} of {@code attachment.declared}. */
-public record PostgresPromotions(StoreContext storeContext) implements Promotions {
+public record PostgresPromotions(StoreContext storeContext, Attachments attachments) implements Promotions {
+
+    @Override
+    public List<String> unconfirmed() {
+        return storeContext
+                .connectionRunner()
+                .<List<String>, RuntimeException>autocommit(
+                        "reading the children that a move marked",
+                        connection -> children(connection, "topology/read-unconfirmed"));
+    }
+
+    @Override
+    public List<String> confirm() {
+        storeContext.connectionRunner().requireNoCopy(false);
+        attachments.restored("an upgrade", false);
+        return storeContext
+                .connectionRunner()
+                .<List<String>, RuntimeException>transaction("confirming a move", connection -> {
+                    try (NamedStatement begin = storeContext.statements().prepare(connection, "jdbc/begin-open")) {
+                        begin.execute();
+                    }
+                    return children(connection, "topology/confirm-move");
+                });
+    }
+
+    private List<String> children(Connection connection, String statement) throws SQLException {
+        try (NamedStatement call = storeContext.statements().prepare(connection, statement)) {
+            return call.results().all(row -> row.getString(1)).stream().sorted().toList();
+        }
+    }
 
     @Override
     public boolean report(Witness witness, Evidence evidence) {

@@ -5,7 +5,7 @@
 with ended as (
     update ${schema}.rebuild r set state = 'DROPPING' where r.no = ? and r.state = 'COMPARING' returning r.child, r.cause
 ), marked as (
-    update ${schema}.attachment a set needs_rebuild = true, loss_accepted_at = null
+    update ${schema}.attachment a set needs_rebuild = true, loss_accepted_at = null, declared = a.declared - 'promotion'
       from ended e
      where a.child = e.child and e.cause is not null
 )

@@ -13,16 +13,6 @@ select ${schema}.next_incarnation(a.seen, a.certain), t.system, t.timeline, a.ca
  cross join (select n.no, n.system, n.timeline from ${schema}.incarnation n order by n.no desc limit 1) i
  cross join ${schema}.timeline() t
  where a.certain or (i.system, i.timeline) <> (t.system, t.timeline) or i.no < a.seen or ${schema}.is_reloaded()
-    or exists (
-        select from ${schema}.attachment c
-          join ${schema}.stream s on s.no = c.stream
-         cross join lateral generate_series(0, s.partitions - 1) p (partition)
-         cross join lateral (select k.position from ${schema}.cursor k
-                              where k.attachment = c.no and k.partition = p.partition
-                              order by k.step desc limit 1) at
-          left join lateral (select l.position from ${schema}.log l
-                              where l.stream = s.no and l.partition = p.partition
-                              order by l.position desc limit 1) last on true
-         where c.detached_at is null and at.position > coalesce(last.position + 1, 0))
+    or ${include:has-cursor-beyond-log}
 on conflict (no) do nothing
 returning no

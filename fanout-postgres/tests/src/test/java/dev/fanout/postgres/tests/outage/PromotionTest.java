@@ -122,6 +122,28 @@ class PromotionTest {
         assertThat(isMarked()).isTrue();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {3, 1_100})
+    void a_switchover_removes_the_mark_after_the_events_of_former_partitions_have_expired(int events) throws Exception {
+        assertThat(fanout.repartition(Engines.STREAM, 2).await(Engines.PATIENCE))
+                .isTrue();
+        deliver("first", 2);
+        append(events);
+        diary.awaitLine("many", events);
+        await(() -> old.number("select sum(head - position) from fanout.progress") == 0);
+        // Like retention, this keeps the last record of each partition.
+        old.execute("delete from fanout.log l"
+                + " where position < (select max(position) from fanout.log where partition = l.partition)");
+        fanout.rebuilds().pruneHistory(Duration.ZERO, true);
+        assertThat(old.number("select count(*) from fanout.log where event_seq not in (select seq from fanout.event)"))
+                .isOne();
+        stopReplication();
+        promote();
+
+        awaitVerdict();
+        assertThat(isMarked()).isFalse();
+    }
+
     @Test
     void a_switchover_does_not_reopen_an_accepted_loss() {
         old.execute("update fanout.attachment set needs_rebuild = true");
@@ -143,6 +165,7 @@ class PromotionTest {
 
         awaitVerdict();
         assertThat(isMarked()).isTrue();
+        assertThat(fanout.upgraded()).isEmpty();
     }
 
     @Test
