@@ -68,6 +68,7 @@ END,
     FOREIGN KEY (entity_no, tenant) REFERENCES fanout.entity(no, tenant),
     FOREIGN KEY (instance, tenant) REFERENCES fanout.queue_instance(no, tenant)
 ) with (autovacuum_vacuum_scale_factor=0.02, autovacuum_vacuum_cost_delay=0, vacuum_truncate=off);
+CREATE INDEX queue_item_reference ON fanout.queue_item USING btree (entity_no) WHERE tenant IS NOT NULL;
 
 -- table queue_delivered (V2)
 -- Ledger of what was put into lines: an event and an instance, at most once. So fan-out, catch-up and recovery may run again. Rows go
@@ -85,6 +86,7 @@ create table fanout.queue_delivered (
     FOREIGN KEY (instance, tenant) REFERENCES fanout.queue_instance(no, tenant)
 ) with (autovacuum_vacuum_scale_factor=0.02, autovacuum_vacuum_cost_delay=0, vacuum_truncate=off);
 CREATE INDEX queue_delivered_place ON fanout.queue_delivered USING btree (stream, partition, "position");
+CREATE INDEX queue_delivered_reference ON fanout.queue_delivered USING btree (entity_no) WHERE tenant IS NOT NULL;
 CREATE TRIGGER keep_receipts AFTER DELETE ON fanout.queue_delivered REFERENCING OLD TABLE AS removed FOR EACH STATEMENT EXECUTE FUNCTION fanout.keep_receipts();
 
 -- table queue_behind (V2)
@@ -126,6 +128,7 @@ create table fanout.queue_block (
     FOREIGN KEY (instance, tenant) REFERENCES fanout.queue_instance(no, tenant) ON DELETE CASCADE
 );
 CREATE INDEX queue_block_place ON fanout.queue_block USING btree (queue, partition);
+CREATE INDEX queue_block_reference ON fanout.queue_block USING btree (entity_no) WHERE tenant IS NOT NULL;
 
 -- table queue_undecided (V2)
 -- The events of a blocked entity of which the function has not said yet whether the instance wants them. Their tenant is the block's.
@@ -212,6 +215,7 @@ CREATE INDEX queue_held_dead ON fanout.queue_held USING btree (instance, held_at
 CREATE INDEX queue_held_due ON fanout.queue_held USING btree (instance, state, due_at) WHERE due_at IS NOT NULL;
 CREATE INDEX queue_held_entity ON fanout.queue_held USING btree (instance, entity_no, no) WHERE state <> 'DEAD'::text;
 CREATE INDEX queue_held_flight ON fanout.queue_held USING btree (instance, entity_no, no) WHERE state = 'IN_FLIGHT'::text;
+CREATE INDEX queue_held_reference ON fanout.queue_held USING btree (entity_no) WHERE tenant IS NOT NULL;
 
 -- function follow (V3)
 -- Lets the next event of entities come, where what it waited behind is settled.

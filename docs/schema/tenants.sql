@@ -14,6 +14,7 @@ create table fanout.tenant_log (
     PRIMARY KEY (stream, tenant, tenant_seq),
     FOREIGN KEY (entity_no, tenant) REFERENCES fanout.entity(no, tenant)
 );
+CREATE INDEX tenant_log_reference ON fanout.tenant_log USING btree (entity_no) WHERE tenant IS NOT NULL;
 
 -- view tenant_work (V6, V9)
 -- Which tenants have work waiting, for a scheduler that starts what does the work only when there is some: a row for each tenant, child

@@ -6,6 +6,7 @@ import dev.fanout.spi.Lease;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.HistoryPolicies;
 import dev.fanout.spi.internal.HistoryPolicies.Batch;
+import dev.fanout.spi.internal.HistoryPolicies.Progress;
 import dev.fanout.spi.internal.HistoryPolicies.Routes;
 import dev.fanout.spi.internal.HistoryPolicies.Rule;
 import dev.fanout.spi.internal.ProblemKind;
@@ -24,8 +25,10 @@ import org.jspecify.annotations.Nullable;
  * Applies the streams' history policies, in steps of one batch per {@linkplain HistoryPolicies route}.
  *
  * <p>One scan runs to the end of the history and finds the routes. Each route then has a scan of its own, which waits at
- * its first event that is too young or still in a log. A route with a long retention therefore delays no other. A scan
- * passes the events that it must keep, such as parked ones, and finds them again when the {@link ScanSchedule} restarts it.
+ * its first event that is too young or still in a log. A route with a long retention therefore delays no other.
+ *
+ * <p>A scan can pass an event that commits late. It therefore returns to its {@linkplain HistoryPolicies#resume stored
+ * position} when the horizon has moved, and by the {@link ScanSchedule}.
  */
 final class HistoryPolicyPruner {
 
@@ -45,6 +48,7 @@ final class HistoryPolicyPruner {
 
     private HistoryRules rules = new HistoryRules(Map.of());
     private long searched;
+    private long horizon;
     private boolean inPass;
     private @Nullable Lease adoptedUnder;
 
@@ -58,12 +62,13 @@ final class HistoryPolicyPruner {
     /** Takes one step, and returns whether the pass continues. */
     boolean step(Lease lease, Instant now) {
         HistoryRules current = HistoryRules.read(store);
-        if (!current.equals(rules) || (!inPass && schedule.isRestartDue())) {
-            rules = current;
-            positions.clear();
-            waiting.clear();
-            searched = 0;
-            schedule.restart();
+        boolean changed = !current.equals(rules);
+        rules = current;
+        if (rules.prunes() && (changed || !inPass)) {
+            Progress stored = policies.resume();
+            if (changed || stored.horizon() != horizon || schedule.isRestartDue()) {
+                restart(stored, now);
+            }
         }
         inPass = rules.prunes() && (policies.summarizeLogs() || scan(lease, now));
         if (!inPass) {
@@ -71,6 +76,18 @@ final class HistoryPolicyPruner {
             reportHolders();
         }
         return inPass;
+    }
+
+    private void restart(Progress stored, Instant now) {
+        positions.clear();
+        waiting.clear();
+        stored.scans().forEach((route, scan) -> {
+            Set<Integer> latest = rules.rule(route, now).map(Rule::latest).orElse(Set.of());
+            positions.put(route, latest.containsAll(scan.latest()) ? scan.position() : 0);
+        });
+        searched = positions.getOrDefault(List.<Integer>of(), 0L);
+        horizon = stored.horizon();
+        schedule.restart();
     }
 
     private boolean scan(Lease lease, Instant now) {
@@ -116,6 +133,7 @@ final class HistoryPolicyPruner {
             }
         }
         adoptedUnder = lease;
+        rules = new HistoryRules(Map.of()); // the next step resumes where the previous owner stopped
     }
 
     /** Returns whether a hold shows in the status. */

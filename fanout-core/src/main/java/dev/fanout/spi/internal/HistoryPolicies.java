@@ -85,6 +85,24 @@ public interface HistoryPolicies {
         return false;
     }
 
+    /** A stored scan. Its position applies to every rule that has at least these {@code latest} streams. */
+    record Scan(Set<Integer> latest, long position) {}
+
+    /**
+     * The stored progress of {@link #routes}, under the empty route, and of {@link #prune}.
+     *
+     * @param horizon the position up to which no further event can commit; no stored scan passes it
+     */
+    record Progress(long horizon, Map<List<Integer>, Scan> scans) {}
+
+    /**
+     * Advances the horizon, and reads where the scans can resume. If a store keeps scans, its {@link #prune} also removes
+     * the events before the given position that have become removable. Without any, the scans repeat from the start.
+     */
+    default Progress resume() {
+        return new Progress(0, Map.of());
+    }
+
     /**
      * The routes in one batch of the history.
      *

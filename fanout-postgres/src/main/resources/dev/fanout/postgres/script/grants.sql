@@ -38,6 +38,7 @@ grant execute on all functions in schema ${schema} to ${roles}_appender;
 grant select on ${schema}.node, ${schema}.lease, ${schema}.incarnation, ${schema}.frontier, ${schema}.cursor, ${schema}.gate,
    ${schema}.parked_entity, ${schema}.parked_event, ${schema}.failure, ${schema}.tenant_log, ${schema}.rebuild, ${schema}.rebuild_place,
    ${schema}.rebuild_request, ${schema}.pruned, ${schema}.compacted, ${schema}.event_discard to ${roles}_appender;
+grant select on ${schema}.history_horizon, ${schema}.history_scan, ${schema}.kept_event, ${schema}.expired_entity to ${roles}_appender;
 
 -- A runner also publishes, delivers, and takes part in the election.
 grant insert, update, delete on ${schema}.stream, ${schema}.attachment to ${roles}_runner;
@@ -55,6 +56,8 @@ grant select, insert on ${schema}.erased_type, ${schema}.child_filter to ${roles
 grant select, insert, delete on ${schema}.queue_receipt to ${roles}_runner;
 grant select, insert, delete on ${schema}.log_chunk to ${roles}_runner;
 grant select, insert, update on ${schema}.expired_type to ${roles}_runner;
+grant select, insert, update, delete on ${schema}.history_horizon, ${schema}.history_scan, ${schema}.kept_event, ${schema}.expired_entity
+   to ${roles}_runner;
 grant select on ${schema}.queue_receipt_gap to ${roles}_runner;
 grant insert, delete on ${schema}.size_sample to ${roles}_runner;
 grant select, insert on ${schema}.incarnation to ${roles}_runner;

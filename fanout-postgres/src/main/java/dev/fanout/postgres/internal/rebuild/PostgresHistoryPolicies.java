@@ -19,7 +19,6 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -154,10 +153,34 @@ class PostgresHistoryPolicies implements HistoryPolicies {
     }
 
     @Override
+    public Progress resume() {
+        runner.transaction("checking the progress of pruning", connection -> {
+            try (NamedStatement call = sql.prepare(connection, "jdbc/begin-engine", "rebuild/reset-history-scans")) {
+                call.add(context.idleTimeout());
+                return call.execute();
+            }
+        });
+        return runner.transaction("reading the progress of pruning", connection -> {
+            try (NamedStatement call = sql.prepare(connection, "jdbc/begin-engine", "rebuild/resume-history-scans")) {
+                call.add(context.idleTimeout());
+                ResultSet row = call.results().skip(2).rows();
+                Map<List<Integer>, Scan> scans = new HashMap<>();
+                long horizon = 0;
+                while (row.next()) {
+                    Scan scan = new Scan(Set.of((Integer[]) row.getArray(2).getArray()), row.getLong(3));
+                    scans.put(List.of((Integer[]) row.getArray(1).getArray()), scan);
+                    horizon = row.getLong(4);
+                }
+                return new Progress(horizon, scans);
+            }
+        });
+    }
+
+    @Override
     public Routes routes(long after, int limit) {
         return runner.longTransaction("reading the routes in the history", connection -> {
             try (NamedStatement call = sql.prepare(connection, "jdbc/begin-engine", "rebuild/find-routes")) {
-                call.add(context.idleTimeout()).add(after).add(limit);
+                call.add(context.idleTimeout()).set("after_seq", after).set("limit", limit);
                 ResultSet row = call.results().skip(2).rows();
                 Map<List<Integer>, Long> first = new HashMap<>();
                 long last = after;
@@ -198,7 +221,9 @@ class PostgresHistoryPolicies implements HistoryPolicies {
                             .add(lease.token());
                     ResultSet row = call.results().skip(3).rows();
                     Batch batch = batch(row);
-                    deleteEntities(connection, (Long[]) row.getArray(5).getArray());
+                    if (row.getBoolean(5)) {
+                        deleteEntities(connection, 2L * limit); // the examined and the retried events
+                    }
                     return batch;
                 } catch (SQLException e) {
                     if (SqlFailures.fenced(e)) {
@@ -215,14 +240,10 @@ class PostgresHistoryPolicies implements HistoryPolicies {
         }
     }
 
-    private void deleteEntities(Connection connection, Long[] entities) throws SQLException {
-        if (entities.length > 0) {
-            try (NamedStatement call = sql.prepare(connection, "rebuild/delete-generated-entities")) {
-                call.set(
-                        "entities",
-                        Arrays.stream(entities).mapToLong(Long::longValue).toArray());
-                call.execute();
-            }
+    private void deleteEntities(Connection connection, long limit) throws SQLException {
+        try (NamedStatement call = sql.prepare(connection, "rebuild/delete-generated-entities")) {
+            call.add(limit);
+            call.execute();
         }
     }
 

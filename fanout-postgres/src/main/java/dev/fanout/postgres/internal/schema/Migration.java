@@ -73,6 +73,7 @@ record Migration(String version, String script, int checksum) {
         "V42__failure_facts.sql",
         "V43__ordered_batches.sql",
         "V44__sequence_check.sql",
+        "V45__pruning_progress.sql",
     };
 
     static int count() {

@@ -2,6 +2,7 @@
 -- because the owner of the retention lease is of a release without them and cannot report that itself.
 -- Likewise adds one while a node of a release without rate limits declares a limited child,
 -- and one while timers are pending and a node of a release without them keeps the required version down.
+-- Adds one for each index that the deletion of expired entities waits for.
 -- Adds an error for emptied tables. Without an incarnation, a node recovers or reports the problem itself.
 -- Parameters: none
 -- Reads: problem, attachment, node, stream, rate_limit (small); lease by primary key; timer, one row; emptied-tables.sql · Locks: nothing
@@ -18,6 +19,14 @@ select 'history_not_pruned', 'retention', 'WARNING',
   join ${schema}.node n on n.id = l.node
  where l.resource = 'retention' and n.schema_version < 22
    and exists (select from ${schema}.stream s where s.history <> 'all')
+union all
+select 'history_not_pruned', u.name, 'WARNING',
+       'the entities of expired events without an id are not deleted, because table ' || u.name || ' was too large to index in the upgrade',
+       pg_catalog.format('Run as the schema''s owner, one at a time: drop index concurrently if exists %1$s.%2$s_reference;'
+           ' create index concurrently %2$s_reference on %1$s.%2$s (entity_no) where tenant is not null', '${schema}', u.name)
+  from (${include:unindexed-references} offset 0) u
+ -- The reference to u keeps this from reading dead rows while all indexes exist.
+ where exists (select from ${schema}.expired_entity where u.name is not null offset 0)
 union all
 select 'rate_limit_ignored', l.child, 'WARNING',
        'node ' || min(n.name) || ' declares the child, and its release does not apply rate limits',

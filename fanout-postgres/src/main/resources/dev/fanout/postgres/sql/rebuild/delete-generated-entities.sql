@@ -1,13 +1,20 @@
--- Deletes the :entities of pruned events that had no id. An entity stays if the application has appended to it or erased it,
--- or if a row still refers to it. This is a separate statement, so that other applications need no right to delete entities.
--- Five foreign keys have no index, so each deleted row scans their tables. The limit keeps that to 2 GB for a batch.
--- Reads: queue_delivered, queue_block and tenant_log, all of them · Writes: entity · Locks: those rows
+-- Deletes the entities of pruned events that had no id. An entity stays if the application has appended to it or erased it, and
+-- waits while a row refers to it. This is a separate statement, so that other applications need no right to delete entities.
+-- MUST NOT run while unindexed-references.sql finds a table: each entity would scan it.
+-- LIKE '%' implies the predicate of those indexes. PostgreSQL 17 would drop IS NOT NULL as redundant, and then not use them.
+-- Parameters: 1 row limit
+-- Reads: expired_entity; the referring tables by their _reference indexes · Writes: expired_entity, entity · Locks: those rows
+with taken as (
+    delete from ${schema}.expired_entity k
+     where k.no = any (array(
+           select x.no from ${schema}.expired_entity x
+            where not exists (select from ${schema}.queue_delivered d where d.entity_no = x.no and d.tenant like '%' offset 0)
+              and not exists (select from ${schema}.queue_block b where b.entity_no = x.no and b.tenant like '%' offset 0)
+              and not exists (select from ${schema}.tenant_log t where t.entity_no = x.no and t.tenant like '%' offset 0)
+            order by x.no limit ?))
+    returning k.no
+)
 delete from ${schema}.entity e
- where e.version = 1 and e.no = any (array(
-       select pg_catalog.unnest(:entities::bigint[])
-       except
-       (select d.entity_no from ${schema}.queue_delivered d
-        union all select b.entity_no from ${schema}.queue_block b
-        union all select t.entity_no from ${schema}.tenant_log t)
-       limit (select pg_catalog.floor(2e9 / (1 + sum(pg_catalog.pg_relation_size(('${schema}.' || t.name)::pg_catalog.regclass))))
-                from pg_catalog.unnest('{queue_item,queue_held,queue_delivered,queue_block,tenant_log}'::text[]) t (name))))
+ where e.no = any (array(select t.no from taken t)) and e.version = 1 and pg_catalog.strpos(e.id, 'fanout-unordered-') = 1
+   and not exists (select from ${schema}.event v where v.entity_no = e.no offset 0)
+   and not exists (select from ${schema}.timer t where t.entity_id = e.id and t.entity_type = e.type offset 0)

@@ -1,10 +1,12 @@
 -- Examines one batch of the history, and deletes the events of one route that its policies do not keep (HistoryPolicies.prune).
 -- :latest_streams keep the newest event. :limit is the number of events to examine.
 -- Reads: event by a range of its primary key, and by (entity, version) for the entities found; log, at most 2,048 records per
---   partition if log_chunk is up to date; log_chunk, outbox, parked_event, queue_item, queue_held and queue_undecided, all of them
--- Writes: event, timer, gate, queue_receipt, pruned, compacted, expired_type, erased_type · Locks: those rows
+--   partition if log_chunk is up to date; log_chunk, outbox, parked_event and queue_undecided, all of them; queue_item and
+--   queue_held by their _reference indexes; kept_event by kept_event_retry
+-- Writes: event, timer, gate, queue_receipt, pruned, compacted, expired_type, erased_type, expired_entity, kept_event,
+--   history_scan · Locks: those rows
 -- Returns how many were removed, the seq to continue after, whether more may follow, the children that prevent pruning,
---   and the entities for delete-generated-entities.sql.
+--   and whether delete-generated-entities.sql should follow.
 -- MUST be one statement: in a single snapshot, a committed event is in the outbox, in a log, parked or queued, or has left them all.
 -- Sets are compared by GROUP BY, by probes, or by a binary search in a sorted array (width_bucket): without statistics, the planner
 -- runs a join as a nested loop over all rows.
@@ -60,31 +62,56 @@ with recursive given as materialized (
             select o.event_seq from ${schema}.outbox o) t
 ), route_floor as materialized (
     select coalesce((select f.seq from floors f where f.route = g.route), 9223372036854775807) as seq from given g
-), examined as materialized (
-    select v.seq, v.entity_no, v.version, v.occurred_at, v.streams = (select g.route from given g) as on_route
+), ahead as not materialized (
+    select v.seq, v.entity_no, v.version, v.streams,
+           v.streams = (select g.route from given g)
+           and (v.occurred_at >= (select g.cutoff from given g) or v.seq >= (select f.seq from route_floor f)
+                or (select t.seqs from transit t)[pg_catalog.width_bucket(v.seq, (select t.seqs from transit t))] = v.seq) as waits
       from ${schema}.event v
      where v.seq > (select g.after_seq from given g) and not exists (select from holders)
-     order by v.seq limit (select g.size from given g)
-), stop as materialized (
-    select min(v.seq) as seq
+), examined as materialized (
+    -- A scan that still waits at its next event reads no further.
+    select v.* from ahead v order by v.seq
+     limit case when (select n.waits from ahead n order by n.seq limit 1) then 1 else (select g.size from given g) end
+), reached as materialized (
+    select coalesce(min(v.seq) filter (where v.waits) - 1, max(v.seq), (select g.after_seq from given g)) as seq,
+           count(*) filter (where v.waits is not true) = (select g.size from given g) as more
       from examined v
-     where v.on_route
-       and (v.occurred_at >= (select g.cutoff from given g) or v.seq >= (select f.seq from route_floor f)
-            or (select t.seqs from transit t)[pg_catalog.width_bucket(v.seq, (select t.seqs from transit t))] = v.seq)
+), retried as materialized (
+    select k.seq from ${schema}.kept_event k
+     where k.route = (select g.route from given g) and k.retry_at <= (select g.now from given g)
+       -- An expression, so that the planner avoids the primary key.
+       and k.seq - 1 < (select g.after_seq from given g)
+       and not exists (select from holders)
+     order by k.retry_at limit (select g.size from given g)
 ), due as materialized (
-    select v.entity_no, max(v.version) as version
-      from examined v
-     where v.on_route and v.seq < coalesce((select s.seq from stop s), 9223372036854775807)
-     group by v.entity_no
+    -- An event of another route can supersede an event that the scan has passed.
+    select u.entity_no, max(u.version) as version
+      from (select v.entity_no, v.version from examined v
+             where v.seq <= (select r.seq from reached r)
+               and (v.streams = (select g.route from given g) or v.streams && (select g.latest from given g))
+            union all
+            select v.* from retried k
+             cross join lateral (select e.entity_no, e.version from ${schema}.event e where e.seq = k.seq limit 1) v) u
+     group by u.entity_no
 ), stored as materialized (
     select v.* from due d
      cross join lateral (select e.seq, e.entity_no, e.version, e.span, e.occurred_at, e.streams from ${schema}.event e
                           where e.entity_no = d.entity_no and e.version <= d.version and e.streams && (select g.route from given g)
                          offset 0) v
-), needed as (
-    select i.entity_no, i.version from ${schema}.queue_item i
+), unindexed as materialized (
+    ${include:unindexed-references}
+), queued as not materialized (
+    select i.entity_no, i.version, i.tenant from ${schema}.queue_item i
     union all
-    select h.entity_no, h.version from ${schema}.queue_held h
+    select h.entity_no, h.version, h.tenant from ${schema}.queue_held h
+), needed as (
+    -- See delete-generated-entities.sql for LIKE '%'.
+    select w.* from due d
+     cross join lateral (select q.entity_no, q.version from queued q where q.entity_no = d.entity_no and q.tenant like '%' offset 0) w
+     where not exists (select from unindexed)
+    union all
+    select q.entity_no, q.version from queued q where exists (select from unindexed)
     union all
     select u.entity_no, u.version from ${schema}.queue_undecided u
     union all
@@ -111,6 +138,7 @@ with recursive given as materialized (
     select u.entity_no, u.version, max(u.seq) as seq, max(u.span) as span, pg_catalog.bool_and(u.free) as free
       from (select v.entity_no, v.version, v.seq, v.span,
                    v.streams = (select g.route from given g) and v.occurred_at < (select g.cutoff from given g)
+                   and v.seq < (select f.seq from route_floor f)
                    and ((select t.seqs from transit t)[pg_catalog.width_bucket(v.seq, (select t.seqs from transit t))] = v.seq)
                        is not true as free
               from stored v
@@ -147,7 +175,34 @@ with recursive given as materialized (
                                    over (partition by j.entity_no order by j.version) as key_covers_below
                      from judged j) v
             where v.removable and v.version >= coalesce(v.key_covers_below, 0)))
-    returning e.entity_no, e.version, e.type, e.deleted
+    returning e.seq, e.entity_no, e.version, e.type, e.deleted
+), kept as materialized (
+    -- The newest event in a latest stream needs no retry, because the scan has yet to pass its successor.
+    select v.seq
+      from (select s.seq, s.entity_no, s.version from stored s where s.streams = (select g.route from given g)
+            except
+            select r.seq, r.entity_no, r.version from removed r offset 0) v
+     where not exists (
+           select from (select pg_catalog.unnest(g.latest) as stream from given g) s
+            where ((select e.seq from ${schema}.event e
+                     where e.entity_no = v.entity_no and e.version > v.version and e.streams @> array[s.stream]
+                     order by e.version limit 1) <= (select r.seq from reached r)) is not true
+           offset 0)
+), postponed as (
+    insert into ${schema}.kept_event as k (seq, since, retry_at, route)
+    select v.seq, g.now, g.now, g.route from kept v cross join given g
+    on conflict (seq) do update
+       set route = excluded.route, retry_at = excluded.since + least((excluded.since - k.since) / 10, interval '1 day')
+), released as (
+    delete from ${schema}.kept_event k where k.seq = any (array(select r.seq from retried r except select v.seq from kept v))
+), saved as (
+    -- Only a batch that continues the stored scan advances it: a crash may have undone the batch before.
+    update ${schema}.history_scan s set latest = g.latest, seq = case when g.after_seq <= o.seq then n.seq else o.seq end
+      from given g
+     cross join lateral (select case when k.latest <@ g.latest then k.seq else 0 end as seq
+                           from ${schema}.history_scan k where k.route = g.route limit 1) o
+     cross join (select least(r.seq, (select coalesce(min(h.seq), 0) from ${schema}.history_horizon h)) as seq from reached r) n
+     where s.route = (select r.route from given r) and (s.seq, s.latest) <> (n.seq, g.latest)
 ), ${include:outdated-timers}, entities as materialized (
     select r.entity_no, r.versions, r.event_types, (select o.type from ${schema}.entity o where o.no = r.entity_no limit 1) as type
       from (select x.entity_no, pg_catalog.array_agg(x.version) as versions, pg_catalog.array_agg(x.type) as event_types
@@ -168,14 +223,16 @@ with recursive given as materialized (
                                                     where v.entity_no = n.entity_no and v.version <> all (n.versions) offset 0)
                                 offset 0) o
             where (select g.latest = '{}' from given g) and exists (select from ${schema}.queue_receipt)))
-), generated as materialized (
+), generated as (
     -- The starter generates these ids for events without one, and never uses them again. The last entity MUST stay (emptied-tables.sql).
+    insert into ${schema}.expired_entity (no)
     select r.entity_no from removed r
-     cross join lateral (select o.tenant, o.type, o.id from ${schema}.entity o where o.no = r.entity_no limit 1) n
+     cross join lateral (select o.tenant, o.id from ${schema}.entity o where o.no = r.entity_no limit 1) n
      where r.version = 1 and n.id like 'fanout-unordered-%' and r.entity_no < (select max(o.no) from ${schema}.entity o)
        -- The erasure of a tenant reaches derived stores only through the entities that it finds.
        and n.tenant = 'default'
-       and not exists (select from ${schema}.timer t where t.entity_id = n.id and t.entity_type = n.type offset 0)
+    on conflict do nothing
+    returning no
 ), incomplete as (
     insert into ${schema}.pruned as p (stream, before)
     select pg_catalog.unnest(g.windowed), g.cutoff from given g where exists (select from removed)
@@ -196,6 +253,7 @@ with recursive given as materialized (
     select distinct n.type, t.event_type from entities n cross join lateral (select pg_catalog.unnest(n.event_types) as event_type) t
     on conflict do nothing
 )
-select (select count(*) from removed), coalesce(s.seq - 1, x.last_seq, g.after_seq), s.seq is null and x.events = g.size,
-       array(select h.child from holders h), array(select n.entity_no from generated n)
-  from given g, stop s, (select count(*) as events, max(v.seq) as last_seq from examined v) x
+select (select count(*) from removed), r.seq, r.more or ((select count(*) from retried) = g.size and exists (select from removed)),
+       array(select h.child from holders h),
+       (exists (select from generated) or exists (select from ${schema}.expired_entity)) and not exists (select from unindexed)
+  from given g, reached r

@@ -37,7 +37,7 @@ final class PostgresHost implements Host<Connection> {
             delete from fanout.gate; delete from fanout.parked_entity; delete from fanout.parked_event; delete from fanout.tenant_log;
             delete from fanout.queue_item; delete from fanout.queue_delivered; delete from fanout.queue_behind; delete from fanout.queue_flight;
             delete from fanout.queue_instance; delete from fanout.queue; delete from fanout.rebuild; delete from fanout.pruned;
-            delete from fanout.predecessor; delete from fanout.compacted;
+            delete from fanout.predecessor; delete from fanout.compacted; delete from fanout.history_scan; delete from fanout.kept_event;
             delete from fanout.rate_limit; delete from fanout.rate_schedule;
             delete from fanout.erasure; delete from fanout.erasure_counter; delete from fanout.erased_type;
             delete from fanout.expired_type; delete from fanout.queue_receipt; delete from fanout.child_filter;
