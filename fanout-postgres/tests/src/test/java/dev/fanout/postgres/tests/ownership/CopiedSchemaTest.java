@@ -204,6 +204,7 @@ class CopiedSchemaTest {
             eventually(() -> assertThat(target.column("select distinct srsubstate::text from pg_subscription_rel"))
                     .containsExactly("r"));
             assertWaits(fanout, warnings, "is the target of subscription move");
+            assertThatThrownBy(fanout::upgraded).isInstanceOf(StoreUnavailableException.class);
             assertThat(target.number("select count(*) from fanout.node")).isZero();
             target.execute("revoke all on pg_subscription from public");
             try (Fanout<Connection> restricted = started(ordinaryRole(target))) {

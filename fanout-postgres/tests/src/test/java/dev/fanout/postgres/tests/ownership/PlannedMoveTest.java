@@ -11,6 +11,8 @@ import dev.fanout.Fanout;
 import dev.fanout.Inventory;
 import dev.fanout.Status.Problem;
 import dev.fanout.postgres.PostgresStore;
+import dev.fanout.postgres.internal.jdbc.SchemaName;
+import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.tests.kit.Diary;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.spi.internal.ErasureEvidence;
@@ -114,6 +116,7 @@ class PlannedMoveTest {
                 "move lose",
                 "move lose accept",
                 "lose accept lose move",
+                "move drill",
                 "move disprove",
                 "move confirm disprove"
             })
@@ -155,6 +158,7 @@ class PlannedMoveTest {
                 case "lose" ->
                     database.execute(
                             "update fanout.attachment set needs_rebuild = true, missed = true where child = 'mail'");
+                case "drill" -> endDrillWithDifference();
                 case "overrun" -> database.execute("update fanout.cursor set position = 5, anchor = 5");
                 case "disprove" ->
                     store.extension(Promotions.class)
@@ -165,6 +169,15 @@ class PlannedMoveTest {
                 default -> throw new IllegalArgumentException(step);
             }
         }
+    }
+
+    /** Also deletes the drill's row, which the child's next rebuild would replace. */
+    private void endDrillWithDifference() {
+        long drill = database.number("insert into fanout.rebuild"
+                + " (child, attachment, generation, copies, form, state, effects, last_entity, events, cause)"
+                + " values ('mail', 0, 1, 1, 'DRILL', 'COMPARING', false, 0, 0, 'differs') returning no");
+        database.text(new Statements(new SchemaName("fanout")).get("rebuild/end-comparison"), drill);
+        database.execute("delete from fanout.rebuild");
     }
 
     private void move() {
