@@ -90,6 +90,7 @@ public final class NodeCapabilities {
                 .forEach(child -> names.add(Announcements.strictOrder(child.name())));
         shadowAudits.forEach(audit -> names.add(Announcements.audit(audit)));
         names.addAll(declaredInstances);
+        names.add(Announcements.EVEN_PLACEMENT);
         proposedDelays.forEach((child, delay) -> names.add(Announcements.delay(child, delay)));
         handlers.forEach((handler, origin) -> names.addAll(Announcements.handler(handler, origin)));
         for (ChildSpec<?> child : childRegistry.all()) {

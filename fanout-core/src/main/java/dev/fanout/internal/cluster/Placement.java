@@ -1,17 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cluster;
 
+import dev.fanout.internal.topology.Announcements;
+import dev.fanout.spi.Leases.Node;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 
 /**
  * Assigns each resource to the node with the highest score for it (rendezvous hashing; Thaler and Ravishankar, 1998).
  * All nodes compute the same owner from the same list, and a node that joins or leaves moves only its own share.
+ *
+ * <p>That alone gives three partitions to three different nodes in only two cases of nine. A child's partitions therefore
+ * choose in turn among the nodes that still have room, at the price of some more moves. The first has the free choice, so a
+ * child with one partition has the same owner under both rules.
  */
 final class Placement {
 
     private Placement() {}
+
+    /** Returns the resources of a group that a node should own. All nodes MUST list the group in the same order. */
+    static List<String> share(List<String> group, List<Node> eligible, long node) {
+        // All eligible nodes MUST use the same rule, or each could leave a partition to another.
+        boolean even =
+                eligible.stream().allMatch(one -> Announcements.hasAll(one, Set.of(Announcements.EVEN_PLACEMENT)));
+        List<Long> open = new ArrayList<>(eligible.stream().map(Node::no).toList());
+        if (!open.contains(node)) {
+            return List.of();
+        }
+        int least = group.size() / open.size();
+        int spare = group.size() % open.size();
+        Map<Long, List<String>> shares = new HashMap<>();
+        for (String resource : group) {
+            List<String> share = shares.computeIfAbsent(owner(resource, open).orElseThrow(), any -> new ArrayList<>());
+            share.add(resource);
+            spare -= share.size() > least ? 1 : 0;
+            int most = spare > 0 ? least + 1 : least;
+            open.removeIf(one -> even && shares.getOrDefault(one, List.of()).size() >= most);
+        }
+        return shares.getOrDefault(node, List.of());
+    }
 
     static OptionalLong owner(String resource, Collection<Long> nodes) {
         OptionalLong best = OptionalLong.empty();

@@ -17,9 +17,12 @@ import dev.fanout.spi.Leases.Held;
 import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.Platform;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
@@ -50,7 +53,7 @@ public final class Reconciler implements Worker, LeaseGuard {
     /** Supplies the resources that this node could run, and their workers. */
     public interface Jobs {
 
-        /** Returns the jobs by resource, as of the last call of {@link #onSurvey}. */
+        /** Returns the jobs by resource, as of the last call of {@link #onSurvey}. A child's partitions MUST ascend. */
         Map<String, Job> all();
 
         /** Creates the worker for a newly taken lease, and returns its runner without starting it. */
@@ -92,10 +95,10 @@ public final class Reconciler implements Worker, LeaseGuard {
         }
 
         /** Returns the nodes that are eligible for this job. */
-        List<Long> eligibleNodes(List<Node> nodes) {
+        List<Node> eligibleNodes(List<Node> nodes) {
             List<Node> able = capable(nodes, needs);
             List<Node> better = capable(able, prefers);
-            return (better.isEmpty() ? able : better).stream().map(Node::no).toList();
+            return better.isEmpty() ? able : better;
         }
 
         private static List<Node> capable(List<Node> nodes, Set<String> to) {
@@ -303,12 +306,19 @@ public final class Reconciler implements Worker, LeaseGuard {
     }
 
     private static Set<String> desired(Map<String, Job> jobs, List<Node> alive, long node) {
-        Set<String> desired = new TreeSet<>();
+        // Only the partitions that a child reads now have work to spread. They have the same eligible nodes.
+        Map<Object, List<String>> groups = new HashMap<>();
         jobs.forEach((resource, job) -> {
-            if (Placement.owner(resource, job.eligibleNodes(alive)).equals(OptionalLong.of(node))) {
-                desired.add(resource);
-            }
+            Object group = job.of() instanceof Resource.PartitionResource<?> one && !one.isPassed() && !one.isWaiting()
+                    ? one.attachment().no()
+                    : resource;
+            groups.computeIfAbsent(group, any -> new ArrayList<>()).add(resource);
         });
+        Set<String> desired = new TreeSet<>();
+        for (List<String> group : groups.values()) {
+            Job first = Objects.requireNonNull(jobs.get(group.get(0)));
+            desired.addAll(Placement.share(group, first.eligibleNodes(alive), node));
+        }
         return desired;
     }
 

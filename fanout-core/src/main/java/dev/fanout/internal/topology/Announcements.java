@@ -26,6 +26,9 @@ import java.util.stream.Stream;
  */
 public final class Announcements {
 
+    /** The entry of a node that can spread a child's partitions evenly. Nodes before 0.9 place each partition alone. */
+    public static final String EVEN_PLACEMENT = "#placement(even)";
+
     private Announcements() {}
 
     /** Returns the names of the children that a node can run. */

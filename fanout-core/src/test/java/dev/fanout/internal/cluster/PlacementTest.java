@@ -3,12 +3,15 @@ package dev.fanout.internal.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.spi.Leases.Node;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -49,6 +52,58 @@ class PlacementTest {
         with.forEach((resource, node) -> assertThat(node).isIn(before.get(resource), 4L));
         assertThat(with.values().stream().filter(node -> node == 4L).count()).isBetween(40L, 115L);
         assertThat(place(List.of(1L, 2L, 3L))).isEqualTo(before);
+    }
+
+    @Test
+    void each_partition_has_one_owner_and_the_shares_differ_by_at_most_one() {
+        for (int count = 1; count <= 7; count++) {
+            for (int size = 1; size <= 20; size++) {
+                List<String> group = RESOURCES.subList(size, 2 * size);
+                Map<String, Long> owners = placeGroup(group, count, 0);
+
+                assertThat(owners).containsOnlyKeys(group);
+                for (long node = 1; node <= count; node++) {
+                    assertThat(Collections.frequency(owners.values(), node))
+                            .isBetween(size / count, (size + count - 1) / count);
+                }
+            }
+        }
+    }
+
+    @Test
+    void one_node_of_an_earlier_release_makes_all_nodes_use_its_rule() {
+        assertThat(placeGroup(RESOURCES, 3, 1)).isEqualTo(place(List.of(1L, 2L, 3L)));
+    }
+
+    @Test
+    void a_single_partition_has_the_same_owner_under_both_rules() {
+        place(List.of(1L, 2L, 3L))
+                .forEach((resource, node) ->
+                        assertThat(placeGroup(List.of(resource), 3, 0)).containsEntry(resource, node));
+    }
+
+    @Test
+    void a_fourth_node_moves_little_more_than_its_quarter_of_a_large_group() {
+        Map<String, Long> moved = placeGroup(RESOURCES, 4, 0);
+        placeGroup(RESOURCES, 3, 0).forEach(moved::remove);
+
+        assertThat(moved).hasSizeBetween(75, 100);
+    }
+
+    /** Each node computes its own share, from a list of nodes in another order. */
+    private static Map<String, Long> placeGroup(List<String> group, int count, int earlier) {
+        List<Node> nodes = new ArrayList<>();
+        for (long no = 1; no <= count; no++) {
+            nodes.add(new Node(no, "node", 0, Duration.ZERO, no <= earlier ? Set.of() : Set.of("#placement(even)")));
+        }
+        Map<String, Long> owners = new HashMap<>();
+        for (long no = 1; no <= count; no++) {
+            Collections.rotate(nodes, 1);
+            for (String resource : Placement.share(group, nodes, no)) {
+                assertThat(owners.put(resource, no)).isNull();
+            }
+        }
+        return owners;
     }
 
     private static Map<String, Long> place(List<Long> nodes) {

@@ -184,7 +184,9 @@ class RollingDeployTest {
         node().attaches(child("assets").queue());
         Node next = node().replacesIt(child("orders").projection(new Deliveries()));
 
-        assertThat(next.nodes()).flatMap(Leases.Node::children).containsExactlyInAnyOrder("c", "#no-reset(c)");
+        assertThat(next.nodes())
+                .flatMap(Leases.Node::children)
+                .containsExactlyInAnyOrder("c", "#no-reset(c)", "#placement(even)", "#placement(even)");
     }
 
     @Test
