@@ -18,11 +18,15 @@ final class Connections {
 
     /** Allows two more connections for each further consumer: one to read and one to acknowledge. */
     static HikariDataSource pool(Address address, int consumers) {
+        return ofSize(address, MOST + 2 * (consumers - 1));
+    }
+
+    static HikariDataSource ofSize(Address address, int size) {
         HikariConfig config = new HikariConfig();
         config.setJdbcUrl(address.url());
         config.setUsername(address.user());
         config.setPassword(address.password());
-        config.setMaximumPoolSize(MOST + 2 * (consumers - 1));
+        config.setMaximumPoolSize(size);
         config.setMinimumIdle(0);
         return new HikariDataSource(config);
     }

@@ -9,7 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Compares a waiting handler on three replicas and six partitions with one replica and one partition. */
+/**
+ * Compares a waiting handler on three replicas and six partitions with one replica and one partition, and then measures {@link
+ * PoolLimitedReplicas}. The system property {@code bench.replicas.poolOnly} skips the first part.
+ */
 final class ReplicasFigure implements Figure {
 
     /** The default of a plain {@code @FanoutHandler}. */
@@ -24,6 +27,13 @@ final class ReplicasFigure implements Figure {
 
     @Override
     public void measure(Bench bench) throws SQLException {
+        if (!Boolean.getBoolean("bench.replicas.poolOnly")) {
+            measureMorePartitions(bench);
+        }
+        PoolLimitedReplicas.measure(bench);
+    }
+
+    private static void measureMorePartitions(Bench bench) throws SQLException {
         int perPartition = CONCURRENCY * (int) bench.form().measured().dividedBy(WAIT);
         try (Cluster one = new Cluster(bench.migratedDatabase(), 1);
                 Cluster three = new Cluster(bench.migratedDatabase(), 6)) {

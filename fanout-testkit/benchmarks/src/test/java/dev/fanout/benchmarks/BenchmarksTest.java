@@ -97,6 +97,7 @@ class BenchmarksTest {
                         "match.flat",
                         "concurrency.ratio",
                         "replicas.ratio",
+                        "replicas.pool.ratio",
                         "isolation.p99",
                         "delay.idle",
                         "delay.heap",
