@@ -238,7 +238,7 @@ public final class ConsumerManager {
             this.restart = restart;
             String name = "consumer/" + queue + "/" + number;
             this.meter = handlerTimes.meter(
-                    new HandlerTimes.Source(queue, HandlerTimes.Kind.CONSUMER, number, spec.concurrency()));
+                    new HandlerTimes.Source(queue, HandlerTimes.Kind.CONSUMER, number, spec.concurrency(), false));
             this.itemClaimer = itemClaimer(queue);
             HandlerOutageReporter reporter =
                     new HandlerOutageReporter(queue, handlerOutageStatusStore, starvedAfter, warnings, platform);

@@ -64,7 +64,8 @@ public final class CursorReporter implements HangListener {
             HandlerTimes.Kind kind =
                     spec.projection() != null ? HandlerTimes.Kind.PLAIN : HandlerTimes.Kind.TRANSACTIONAL;
             kind = timed.serial() ? HandlerTimes.Kind.SERIAL : kind;
-            meter = node.handlerTimes().meter(new HandlerTimes.Source(child, kind, partition, spec.concurrency()));
+            meter = node.handlerTimes()
+                    .meter(new HandlerTimes.Source(child, kind, partition, spec.concurrency(), spec.isStrictOrder()));
         }
     }
 

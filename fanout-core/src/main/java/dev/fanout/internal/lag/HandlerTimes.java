@@ -27,8 +27,9 @@ public final class HandlerTimes {
      *
      * @param number the partition, or the consumer's number in this process
      * @param concurrency how many calls may run at a time
+     * @param strictOrder whether the start would refuse a higher concurrency
      */
-    public record Source(String child, Kind kind, int number, int concurrency) {}
+    public record Source(String child, Kind kind, int number, int concurrency, boolean strictOrder) {}
 
     /** The kinds of handler, which differ in how they scale. */
     public enum Kind {

@@ -13,7 +13,7 @@ import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
-import java.util.DoubleSummaryStatistics;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -37,6 +37,13 @@ public final class SlowHandlerReporter {
 
     /** A child that only matches the arrival rate would never catch up. */
     private static final double HEADROOM = 1.25;
+
+    private static final String ORDER = " Parallel calls keep the order only within each entity, so the handler must be"
+            + " thread-safe, and its writes safe in parallel.";
+
+    private static final String IN_FLIGHT =
+            " An instance's inFlight counts across all processes, and in Spring defaults to"
+                    + " one replica's concurrency. Raise it to the total concurrency of all consumers.";
 
     private static final int MAX_INSTANCES = 1_000;
     private static final int MAX_ITEMS = 100_000;
@@ -135,7 +142,8 @@ public final class SlowHandlerReporter {
                         source.child(),
                         own == null
                                 ? () -> reportConsumer(source, period)
-                                : () -> reportProjection(source, period, own, partitions(status, source)));
+                                : () -> report(
+                                        source, period, remedy(source, period, own, partitions(status, source))));
             }
         }
         samples = next;
@@ -149,41 +157,43 @@ public final class SlowHandlerReporter {
                 .toList();
     }
 
-    private void reportProjection(Source source, Sample period, Status.Child own, List<Status.Child> partitions) {
-        DoubleSummaryStatistics needed = partitions.stream()
-                .mapToDouble(partition ->
-                        period.needed(partition.lag().events(), partition.lag().age()))
-                .summaryStatistics();
-        if (source.kind() == Kind.SERIAL) {
-            report(
-                    source,
-                    period,
-                    "A @Transactional handler without concurrency runs one call at a time, so more partitions would not"
-                            + " help. Make it faster, or set concurrency on @FanoutHandler if its writes are safe in"
-                            + " parallel. An explicit concurrency, even of 1, counts per partition.");
-        } else if (source.kind() == Kind.TRANSACTIONAL) {
-            // The busiest partition decides, because events are not spread evenly.
-            String advice = advice(needed.getMax() * partitions.size(), partitions.size(), 1024, "%d partitions");
-            report(
-                    source,
-                    period,
-                    advice + " Each partition needs a connection, and a transactional projection may use"
-                            + " half of the pool. To add partitions, run `fanout repartition`.");
-        } else if (hasIdleThreads(source, period)) {
-            report(
-                    source,
-                    period,
-                    isOnFewEntities(source, own)
-                            ? "Make the handler faster. More than concurrency(" + source.concurrency() + ") would not"
-                                    + " help, because the backlog is on few entities, and the events of an entity run one at a time."
-                            : "More threads would not help, because most are idle. Look for calls that hang or fail.");
-        } else {
-            report(
-                    source,
-                    period,
-                    advice(needed.getMax(), source.concurrency(), 256, "concurrency(%d)")
-                            + " The handler must be thread-safe.");
+    /** Never advises more partitions as the remedy, because a repartition leaves the backlog where it is. */
+    private String remedy(Source source, Sample period, Status.Child own, List<Status.Child> partitions) {
+        if (source.strictOrder()) {
+            return "Make the handler faster, or remove strictOrder and raise its concurrency." + ORDER;
         }
+        List<Double> backlogs = partitions.stream()
+                .filter(partition -> partition.equals(own) || partition.lag().events() > 0)
+                .map(partition ->
+                        period.needed(partition.lag().events(), partition.lag().age()))
+                .toList();
+        if (hasIdleThreads(source, period)) {
+            return isOnFewEntities(source, own)
+                    ? "Make the handler faster. More than concurrency(" + source.concurrency() + ") would not"
+                            + " help, because the backlog is on few entities, and the events of an entity run one at a time."
+                    : "More threads would not help, because most are idle."
+                            + poolAdvice(source, source.concurrency() * backlogs.size())
+                            + " Look for calls that hang or fail.";
+        }
+        // The busiest partition decides, because events are not spread evenly.
+        double needed = Collections.max(backlogs);
+        return advice(needed, source.concurrency(), 256)
+                + poolAdvice(source, target(needed, source.concurrency(), 256) * backlogs.size())
+                + (source.kind() == Kind.SERIAL
+                        ? " A @Transactional handler without concurrency runs one call at a time, so more partitions would"
+                                + " not help. An explicit concurrency, even of 1, counts per partition."
+                        : "");
+    }
+
+    /** By default, transactional calls share half of the pool, and a child leaves one of those connections to the others. */
+    private static String poolAdvice(Source source, int calls) {
+        return source.kind() == Kind.PLAIN
+                ? ""
+                : " Each parallel call has its own transaction. To run " + calls
+                        + " in one process, use a maximumPoolSize of"
+                        + " at least " + 2 * (calls + 1)
+                        + ", and more beside other busy handlers. If transactionalDeliveries is"
+                        + " set or the pool is not HikariCP, set that to half as many.";
     }
 
     /** One item that is retried makes a queue old, so the backlog must also take long to handle. */
@@ -196,15 +206,11 @@ public final class SlowHandlerReporter {
                         source,
                         period,
                         hasIdleThreads(source, period)
-                                ? "More threads would not help, because most are idle. Raise the instances' inFlight if it"
-                                        + " is below the concurrency. Otherwise, check whether a few entities have most items."
-                                : advice(
-                                                period.needed(queue.items(), queue.age()),
-                                                source.concurrency(),
-                                                1000,
-                                                "concurrency(%d)")
-                                        + " That is the total of all consumers. The handler must be thread-safe, and the"
-                                        + " instances' inFlight must allow as many items."));
+                                ? "More threads would not help, because most are idle." + IN_FLIGHT + " That is "
+                                        + source.concurrency() + " times the number of replicas." + ORDER
+                                        + " If inFlight is that high, check whether a few entities have most items."
+                                : advice(period.needed(queue.items(), queue.age()), source.concurrency(), 1000)
+                                        + " Replicas may share that concurrency." + IN_FLIGHT));
     }
 
     private static long running(Source source, Sample period) {
@@ -236,16 +242,18 @@ public final class SlowHandlerReporter {
         return most > 3 && 2 * backlog.size() <= most * source.concurrency();
     }
 
-    private static String advice(double needed, int current, int most, String setting) {
-        if (needed > most) {
-            return "Make the handler faster: even " + format(setting, most)
-                    + " would not keep up with the rate at which" + " the backlog arrived.";
-        }
-        return needed > current
-                ? "To keep up with the rate at which the backlog arrived, use "
-                        + format(setting, (int) Math.ceil(needed)) + "."
-                : "The child is catching up. To catch up sooner, use " + format(setting, Math.min(most, 2 * current))
-                        + ".";
+    private static int target(double needed, int current, int most) {
+        return (int) Math.min(most, needed > current ? Math.ceil(needed) : 2 * current);
+    }
+
+    private static String advice(double needed, int current, int most) {
+        String text = needed > most
+                ? "Make the handler faster: even concurrency(%d) would not keep up with the rate at which the backlog arrived."
+                : (needed > current
+                                ? "To keep up with the rate at which the backlog arrived"
+                                : "The child is catching up. To catch up sooner")
+                        + ", use concurrency(%1$d), or concurrency = \"%1$d\" in a Spring annotation.";
+        return format(text, target(needed, current, most)) + ORDER;
     }
 
     private void reportPool(Source source, Sample period) {

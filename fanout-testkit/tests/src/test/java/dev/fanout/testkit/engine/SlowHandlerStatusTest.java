@@ -53,11 +53,21 @@ class SlowHandlerStatusTest extends VirtualScene {
     }
 
     @Test
-    void a_transactional_projection_is_told_its_partitions() {
+    void a_transactional_projection_is_told_its_concurrency_its_pool_and_the_cost_in_order() {
         start(child -> child.transactional((event, tx) -> handle()));
         arrive(18, 60);
 
-        assertThat(only("late").remedy()).contains("use 5 partitions").doesNotContain("concurrency");
+        assertThat(only("late").remedy())
+                .contains("use concurrency(5)", "maximumPoolSize of at least 12", "order only within each entity")
+                .doesNotContain("partition");
+    }
+
+    @Test
+    void a_strict_order_is_not_told_a_concurrency_that_its_start_would_refuse() {
+        start(child -> child.transactional((event, tx) -> handle()).strictOrder());
+        arrive(18, 60);
+
+        assertThat(only("late").remedy()).contains("remove strictOrder").doesNotContain("use concurrency");
     }
 
     @Test
