@@ -49,6 +49,7 @@ final class PoolLimitedReplicas implements AutoCloseable {
         // The backlog would last through the warm-up and all rounds even if every thread had a connection.
         int perThread = (rounds + 1) * (int) form.measured().dividedBy(PoolLimitedNode.WAIT);
         writer.burst(perThread * PoolLimitedNode.CONCURRENCY * PoolLimitedNode.PARTITIONS);
+        replicas.forEach(replica -> Bench.await("the first call of a replica", () -> callsOf(replica) > 0));
         return Rounds.afterWarmUp(rounds, List.of(count), any -> rate(form.measured()))
                 .median(count);
     }
@@ -61,11 +62,12 @@ final class PoolLimitedReplicas implements AutoCloseable {
     }
 
     private long calls() {
-        replicas.forEach(replica -> replica.send("calls"));
-        return replicas.stream()
-                .mapToLong(replica -> Long.parseLong(
-                        replica.awaitLine("^calls (\\d+)$", TIMEOUT).group(1)))
-                .sum();
+        return replicas.stream().mapToLong(PoolLimitedReplicas::callsOf).sum();
+    }
+
+    private static long callsOf(ChildJvm replica) {
+        replica.send("calls");
+        return Long.parseLong(replica.awaitLine("^calls (\\d+)$", TIMEOUT).group(1));
     }
 
     @Override
