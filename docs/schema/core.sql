@@ -39,7 +39,6 @@ create table fanout.entity (
     PRIMARY KEY (no, tenant),
     UNIQUE (tenant, type, id)
 ) with (fillfactor=80);
-CREATE TRIGGER check_drawn_number BEFORE INSERT ON fanout.entity FOR EACH ROW WHEN (new.no <= 2) EXECUTE FUNCTION fanout.check_drawn_number();
 
 -- table event (V1)
 -- No check constraints here and on entity: the executor parses their text anew for every statement.
@@ -50,7 +49,7 @@ create table fanout.event (
     version     bigint not null,
     occurred_at timestamp with time zone not null default 
 CASE
-    WHEN fanout.may_draw('event'::text, 'fanout.event_seq_seq'::regclass) THEN clock_timestamp()
+    WHEN pg_sequence_last_value('fanout.sequence_check'::regclass) = fanout.server_stamp() OR fanout.check_sequences('entity'::text, 'fanout.entity_no_seq'::regclass) THEN clock_timestamp()
     ELSE NULL::timestamp with time zone
 END,
     id          uuid not null,
@@ -115,7 +114,7 @@ CREATE OR REPLACE FUNCTION fanout.outbox_id(p_lane integer)
  RETURNS bigint
  LANGUAGE sql
 AS $function$
-    select case when fanout.may_draw(null, null) then pg_catalog.nextval((array[
+    select case when fanout.may_plan_draw() then pg_catalog.nextval((array[
         'fanout.outbox_lane_0', 'fanout.outbox_lane_1', 'fanout.outbox_lane_2', 'fanout.outbox_lane_3',
         'fanout.outbox_lane_4', 'fanout.outbox_lane_5', 'fanout.outbox_lane_6', 'fanout.outbox_lane_7'
     ]::pg_catalog.regclass[])[p_lane + 1]) end

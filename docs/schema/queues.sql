@@ -45,7 +45,7 @@ END,
 );
 CREATE INDEX queue_instance_function ON fanout.queue_instance USING btree (queue, function) WHERE removed_at IS NULL AND function IS NOT NULL;
 CREATE INDEX queue_instance_removed ON fanout.queue_instance USING btree (removed_at) WHERE removed_at IS NOT NULL;
-CREATE TRIGGER check_drawn_number BEFORE INSERT OR UPDATE OF change ON fanout.queue_instance FOR EACH ROW EXECUTE FUNCTION fanout.check_drawn_number();
+CREATE TRIGGER check_queue_change BEFORE INSERT OR UPDATE OF change ON fanout.queue_instance FOR EACH ROW EXECUTE FUNCTION fanout.check_queue_change();
 CREATE UNIQUE INDEX queue_instance_change ON fanout.queue_instance USING btree (queue, change);
 CREATE UNIQUE INDEX queue_instance_id ON fanout.queue_instance USING btree (queue, tenant, id) WHERE removed_at IS NULL;
 

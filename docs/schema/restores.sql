@@ -392,7 +392,7 @@ $function$;
 -- Returns true, or fails if a sequence is behind. Once all have passed on this server, compares only that of p_table.
 -- SECURITY DEFINER, because the writer's privileges or row-level security can hide the data.
 -- MUST read the data before the sequence: a value drawn in between would otherwise look as if it were ahead.
-CREATE OR REPLACE FUNCTION fanout.check_sequences(p_table text)
+CREATE OR REPLACE FUNCTION fanout.check_sequences(p_table text, p_sequence regclass)
  RETURNS boolean
  LANGUAGE plpgsql
  SECURITY DEFINER
@@ -408,11 +408,8 @@ begin
         perform fanout.refuse_writes() from fanout.sequence_marks(2000) m
           where case when m.highest > 0 then m.highest >= fanout.sequence_next(m.sequence) end;
         perform setval('fanout.sequence_check', fanout.server_stamp());
-    elsif p_table is not null then
-        if fanout.highest_number(p_table, 2000)
-           > pg_sequence_last_value(pg_get_serial_sequence('fanout.' || p_table, case p_table when 'event' then 'seq' else 'no' end)) then
-            perform fanout.refuse_writes();
-        end if;
+    elsif fanout.highest_number(p_table, 2000) >= fanout.sequence_next(p_sequence) then
+        perform fanout.refuse_writes();
     end if;
     return true;
 end
@@ -420,7 +417,7 @@ $function$;
 
 -- function may_draw (V44)
 -- Returns true, or fails if a sequence is behind. Reads no table, unless the sequences are unchecked on this server, or p_sequence
--- has just returned one of its first two numbers, as it does after RESTART or setval(.., 1). Both arguments may be null.
+-- has returned no number above 2, as after RESTART or setval(.., 1).
 -- MUST stay one expression of SQL, with neither STRICT nor SET, so that the planner inlines it.
 CREATE OR REPLACE FUNCTION fanout.may_draw(p_table text, p_sequence regclass)
  RETURNS boolean
@@ -428,15 +425,28 @@ CREATE OR REPLACE FUNCTION fanout.may_draw(p_table text, p_sequence regclass)
 AS $function$
     select case when pg_catalog.pg_sequence_last_value('fanout.sequence_check') = fanout.server_stamp()
                      and case when pg_catalog.has_sequence_privilege(p_sequence, 'usage')
-                              then pg_catalog.pg_sequence_last_value(p_sequence) <= 2 end is not true
+                              then coalesce(pg_catalog.pg_sequence_last_value(p_sequence), 0) <= 2 end is not true
                 then true
-                else fanout.check_sequences(p_table) end
+                else fanout.check_sequences(p_table, p_sequence) end
 $function$;
 
--- function check_drawn_number (V44)
--- Checks the two numbers that no default covers: the change of a queue instance, and an entity's number after a restart of its
--- sequence alone. A row that a restore loads passes, because its session has not drawn the number.
-CREATE OR REPLACE FUNCTION fanout.check_drawn_number()
+-- function may_plan_draw (V44)
+-- may_draw for the sequences of an append. Declared IMMUTABLE, so that it runs when a statement is planned and costs a prepared
+-- statement nothing. After a move, every session plans its statements again.
+CREATE OR REPLACE FUNCTION fanout.may_plan_draw()
+ RETURNS boolean
+ LANGUAGE plpgsql
+ IMMUTABLE
+AS $function$
+begin
+    return fanout.may_draw('entity', 'fanout.entity_no_seq') and fanout.may_draw('event', 'fanout.event_seq_seq');
+end
+$function$;
+
+-- function check_queue_change (V44)
+-- Checks the change number of a queue instance, which no default covers. A row that a restore loads passes, because its session
+-- has not drawn the number.
+CREATE OR REPLACE FUNCTION fanout.check_queue_change()
  RETURNS trigger
  LANGUAGE plpgsql
  SECURITY DEFINER
@@ -445,12 +455,7 @@ CREATE OR REPLACE FUNCTION fanout.check_drawn_number()
  SET jit TO 'off'
 AS $function$
 begin
-    if tg_table_name = 'entity' then
-        if new.no = currval('fanout.entity_no_seq') then
-            perform fanout.refuse_writes() from fanout.entity e where e.no = new.no and e.tenant <> new.tenant;
-            perform fanout.check_sequences('entity');
-        end if;
-    elsif new.change = currval('fanout.queue_change') then
+    if new.change = currval('fanout.queue_change') then
         perform fanout.refuse_writes()
           where (select max(i.change) from fanout.queue_instance i where i.queue = new.queue) > pg_sequence_last_value('fanout.queue_change');
     end if;

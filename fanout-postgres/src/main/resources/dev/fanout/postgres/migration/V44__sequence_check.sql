@@ -104,7 +104,7 @@ $$;
 -- Returns true, or fails if a sequence is behind. Once all have passed on this server, compares only that of p_table.
 -- SECURITY DEFINER, because the writer's privileges or row-level security can hide the data.
 -- MUST read the data before the sequence: a value drawn in between would otherwise look as if it were ahead.
-create function ${schema}.check_sequences(p_table text) returns boolean
+create function ${schema}.check_sequences(p_table text, p_sequence regclass) returns boolean
 language plpgsql security definer set search_path = pg_catalog, pg_temp set jit = off as $$
 declare
     v_state bigint := pg_sequence_last_value('${schema}.sequence_check');
@@ -115,33 +115,33 @@ begin
         perform ${schema}.refuse_writes() from ${schema}.sequence_marks(2000) m
           where case when m.highest > 0 then m.highest >= ${schema}.sequence_next(m.sequence) end;
         perform setval('${schema}.sequence_check', ${schema}.server_stamp());
-    elsif p_table is not null then
-        if ${schema}.highest_number(p_table, 2000)
-           > pg_sequence_last_value(pg_get_serial_sequence('${schema}.' || p_table, case p_table when 'event' then 'seq' else 'no' end)) then
-            perform ${schema}.refuse_writes();
-        end if;
+    elsif ${schema}.highest_number(p_table, 2000) >= ${schema}.sequence_next(p_sequence) then
+        perform ${schema}.refuse_writes();
     end if;
     return true;
 end
 $$;
 
 -- Returns true, or fails if a sequence is behind. Reads no table, unless the sequences are unchecked on this server, or p_sequence
--- has just returned one of its first two numbers, as it does after RESTART or setval(.., 1). Both arguments may be null.
+-- has returned no number above 2, as after RESTART or setval(.., 1).
 -- MUST stay one expression of SQL, with neither STRICT nor SET, so that the planner inlines it.
 create function ${schema}.may_draw(p_table text, p_sequence regclass) returns boolean
 language sql as $$
     select case when pg_catalog.pg_sequence_last_value('${schema}.sequence_check') = ${schema}.server_stamp()
                      and case when pg_catalog.has_sequence_privilege(p_sequence, 'usage')
-                              then pg_catalog.pg_sequence_last_value(p_sequence) <= 2 end is not true
+                              then coalesce(pg_catalog.pg_sequence_last_value(p_sequence), 0) <= 2 end is not true
                 then true
-                else ${schema}.check_sequences(p_table) end
+                else ${schema}.check_sequences(p_table, p_sequence) end
 $$;
 
 -- A default is part of a statement's cached plan, whereas a trigger or a constraint is set up for each execution. A restore supplies
 -- every column, so it is never refused. An entity is written together with an event.
+-- Each read of a sequence adds almost 2% to an append, so an event reads only sequence_check. Its default names the entity's
+-- sequence, so that a RESTART of it discards cached plans and may_plan_draw runs again.
 -- The other tables need no check: their primary keys refuse a number that is in use, and an unused one is as good as a new one.
 alter table ${schema}.event alter occurred_at set default
-    case when ${schema}.may_draw('event', '${schema}.event_seq_seq') then pg_catalog.clock_timestamp() end;
+    case when pg_catalog.pg_sequence_last_value('${schema}.sequence_check') = ${schema}.server_stamp()
+              or ${schema}.check_sequences('entity', '${schema}.entity_no_seq') then pg_catalog.clock_timestamp() end;
 alter table ${schema}.stream alter sealed_sets set default
     case when ${schema}.may_draw('stream', '${schema}.stream_no_seq') then '{}'::integer[] end;
 alter table ${schema}.attachment alter attached_at set default
@@ -151,26 +151,30 @@ alter table ${schema}.queue_instance alter registered_at set default
 alter table ${schema}.queue_item alter enqueued_at set default
     case when ${schema}.may_draw('queue_item', '${schema}.queue_item_no_seq') then pg_catalog.clock_timestamp() end;
 
+-- may_draw for the sequences of an append. Declared IMMUTABLE, so that it runs when a statement is planned and costs a prepared
+-- statement nothing. After a move, every session plans its statements again.
+create function ${schema}.may_plan_draw() returns boolean
+language plpgsql immutable as $$
+begin
+    return ${schema}.may_draw('entity', '${schema}.entity_no_seq') and ${schema}.may_draw('event', '${schema}.event_seq_seq');
+end
+$$;
+
 -- Also checks the sequences, because a child stream writes outbox rows without events.
 create or replace function ${schema}.outbox_id(p_lane integer) returns bigint
 language sql volatile as $$
-    select case when ${schema}.may_draw(null, null) then pg_catalog.nextval((array[
+    select case when ${schema}.may_plan_draw() then pg_catalog.nextval((array[
         '${schema}.outbox_lane_0', '${schema}.outbox_lane_1', '${schema}.outbox_lane_2', '${schema}.outbox_lane_3',
         '${schema}.outbox_lane_4', '${schema}.outbox_lane_5', '${schema}.outbox_lane_6', '${schema}.outbox_lane_7'
     ]::pg_catalog.regclass[])[p_lane + 1]) end
 $$;
 
--- Checks the two numbers that no default covers: the change of a queue instance, and an entity's number after a restart of its
--- sequence alone. A row that a restore loads passes, because its session has not drawn the number.
-create function ${schema}.check_drawn_number() returns trigger
+-- Checks the change number of a queue instance, which no default covers. A row that a restore loads passes, because its session
+-- has not drawn the number.
+create function ${schema}.check_queue_change() returns trigger
 language plpgsql security definer set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
-    if tg_table_name = 'entity' then
-        if new.no = currval('${schema}.entity_no_seq') then
-            perform ${schema}.refuse_writes() from ${schema}.entity e where e.no = new.no and e.tenant <> new.tenant;
-            perform ${schema}.check_sequences('entity');
-        end if;
-    elsif new.change = currval('${schema}.queue_change') then
+    if new.change = currval('${schema}.queue_change') then
         perform ${schema}.refuse_writes()
           where (select max(i.change) from ${schema}.queue_instance i where i.queue = new.queue) > pg_sequence_last_value('${schema}.queue_change');
     end if;
@@ -180,10 +184,8 @@ exception when object_not_in_prerequisite_state then
 end
 $$;
 
-create trigger check_drawn_number before insert on ${schema}.entity
-    for each row when (new.no <= 2) execute function ${schema}.check_drawn_number();
-create trigger check_drawn_number before insert or update of change on ${schema}.queue_instance
-    for each row execute function ${schema}.check_drawn_number();
+create trigger check_queue_change before insert or update of change on ${schema}.queue_instance
+    for each row execute function ${schema}.check_queue_change();
 
 -- Replicated rows leave the sequences behind again, also on a server that has passed the check, as before a move back.
 -- The trigger is on frontier, which changes whenever events flow, so that appends do not pay for it.
@@ -264,7 +266,7 @@ $$;
 -- Existing roles must keep working where default privileges withhold EXECUTE. A caller can cause no more than a comparison.
 grant usage, select on sequence ${schema}.sequence_check to public;
 grant execute on function ${schema}.server_stamp, ${schema}.highest_number, ${schema}.refuse_writes, ${schema}.check_sequences,
-    ${schema}.may_draw, ${schema}.check_drawn_number, ${schema}.expire_sequence_check to public;
+    ${schema}.may_draw, ${schema}.may_plan_draw, ${schema}.check_queue_change, ${schema}.expire_sequence_check to public;
 
 -- raise_sequences keeps its owner if another role runs this migration, and must be able to alter the sequence.
 do $$

@@ -151,7 +151,8 @@ class SequenceCheckTest {
             assertRefused(name + " after a move", write::run);
             database.execute(RAISE + "; select fanout.outbox_id(0)");
             if (!name.startsWith("outbox")) {
-                database.execute("select setval('fanout." + name + "', 1)");
+                // The repair has discarded the cached plans, as a new session would.
+                database.execute("alter sequence fanout." + name + " restart");
                 assertRefused(name + " after its restart", write::run);
                 database.execute(RAISE);
             }
