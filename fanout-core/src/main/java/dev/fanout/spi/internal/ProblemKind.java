@@ -63,7 +63,7 @@ public enum ProblemKind {
             Events reach this child over 30 seconds late. That is normal after an import. The cause names a recent
             failure, if any.
             If the child spends most of its time in its handler, the problem gives the time per call, and the
-            `concurrency` or the partitions that would keep up.
+            `concurrency` and the pool size that would keep up.
             Remedy: Wait while the lag falls. If it lasts, the handler is slower than your writes: [increase its
             throughput](projections.md#increase-throughput)."""),
     PAUSED(Rule.VARIES, """
@@ -171,7 +171,8 @@ public enum ProblemKind {
     QUEUE_LATE(Rule.ADVICE, """
             Items wait for over 30 seconds, because the consumer's handler is busy. That is normal for a queue of long
             jobs. The problem gives the time per call.
-            Remedy: If the items should arrive sooner, raise the consumer's `concurrency` to the number that it gives."""),
+            Remedy: If the items should arrive sooner, raise the consumer's `concurrency` and the instance's `inFlight`
+            as the problem says."""),
     QUEUE_ITEMS_STALLED(Rule.RUNTIME_WARNING, """
             An item keeps returning: it was delivered three times, and is 30 s old with a failure or 5 minutes old
             without one.
@@ -384,8 +385,9 @@ public enum ProblemKind {
             Timers are pending while a node of a release that cannot fire them is registered.
             Remedy: Upgrade or stop that node."""),
     HISTORY_NOT_PRUNED(Rule.RUNTIME_WARNING, """
-            The history grows, because the node with the retention lease has a release without history policies.
-            Remedy: Upgrade or stop that node."""),
+            The history grows, because the node with the retention lease has a release without history policies,
+            or because expired entities wait for an index.
+            Remedy: Upgrade or stop that node, or create the index that the problem names."""),
     RATE_LIMIT_IGNORED(Rule.RUNTIME_WARNING, """
             The child can exceed its limit, because a node of a release without rate limits declares it.
             Remedy: Upgrade or stop that node.""");

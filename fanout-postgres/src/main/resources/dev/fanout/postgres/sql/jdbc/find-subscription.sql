@@ -1,7 +1,8 @@
 -- Finds the subscriptions that write into the schema, or have not finished their first copy.
 -- Parameters: none
 -- Reads: catalogs · Locks: nothing · Index: none needed
-select 'is the target of subscription ' || s.subname || '. Drop or disable it after its first copy, when you switch over' as reason,
+select 'is the target of subscription ' || s.subname
+       || '. Drop it once the writers of the old database have stopped and their last commit has arrived' as reason,
        false as permanent
   from pg_catalog.pg_subscription_rel r
   join pg_catalog.pg_class c on c.oid = r.srrelid
