@@ -58,7 +58,8 @@ public enum ProblemKind {
             Remedy: Fix the handler or filter. fanout retries, and may park an event that keeps failing."""),
     STUCK(Rule.ERROR, """
             The lag does not fall, because the handler hangs or is too slow. The cause names a recent failure, if any.
-            Remedy: Look for a hanging call in the owner's thread dump, and run `fanout doctor`."""),
+            Remedy: Raise the `concurrency` if the problem advises that. Otherwise look for a hanging call in the
+            owner's thread dump, and run `fanout doctor`."""),
     LATE(Rule.RUNTIME_WARNING, """
             Events reach this child over 30 seconds late. That is normal after an import. The cause names a recent
             failure, if any.

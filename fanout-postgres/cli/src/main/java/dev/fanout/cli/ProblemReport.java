@@ -76,9 +76,7 @@ final class ProblemReport {
             String cause = Text.shorten(problem.cause().lines().findFirst().orElse(""), 400);
             String headline = Exit.of(problem.severity()) + ": " + problem.summary();
             lines.addAll(lines.isEmpty() ? List.of(headline + ": " + cause) : List.of(headline, "  cause: " + cause));
-            boolean namesEvent = problem.remedy().contains("--event-version")
-                    || problem.summary().endsWith(" hangs");
-            lines.add("  next:  " + (namesEvent ? inSchema(problem.remedy()) : next(problem)));
+            lines.add("  next:  " + (hasSpecificRemedy(problem) ? inSchema(problem.remedy()) : next(problem)));
             if (!group.consequences().isEmpty()) {
                 lines.add("  consequences:");
             }
@@ -90,6 +88,14 @@ final class ProblemReport {
             }
         }
         return lines;
+    }
+
+    /** Returns whether the usual command for the problem's kind would hide better advice. */
+    private static boolean hasSpecificRemedy(Problem problem) {
+        return problem.remedy().contains("--event-version")
+                || problem.remedy().contains("`fanout upgraded`")
+                || problem.cause().contains("its handler takes ")
+                || problem.summary().endsWith(" hangs");
     }
 
     List<Map<String, Object>> json() {

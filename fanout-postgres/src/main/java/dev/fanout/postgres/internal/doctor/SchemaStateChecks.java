@@ -110,7 +110,7 @@ final class SchemaStateChecks {
                     Severity.ERROR,
                     "Sequences are behind their data, so appends can fail or stay unpublished: " + Report.list(behind)
                             + ".",
-                    "Raise them, which briefly blocks appends. If a restore caused this, also run "
+                    "Raise them, which briefly blocks appends. If a restore caused this, and not logical replication, also run "
                             + report.command("restored") + ".",
                     lagging.get(0).remedy());
         }
