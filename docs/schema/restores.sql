@@ -298,6 +298,7 @@ $function$;
 -- The result of the last comparison of the sequences with their data: server_stamp() if none was behind, and 0 if writes are refused
 -- until raise_sequences runs. Any other value makes the next write compare them.
 -- A sequence, because it is lost together with the others, survives a rollback, and costs one buffer to read.
+-- The minimum is not 0, because a test's cleaner may set every sequence to its minimum.
 create sequence fanout.sequence_check as bigint increment 1 cache 1;
 
 -- function server_stamp (V44)
@@ -400,14 +401,26 @@ CREATE OR REPLACE FUNCTION fanout.check_sequences(p_table text, p_sequence regcl
  SET jit TO 'off'
 AS $function$
 declare
-    v_state bigint := pg_sequence_last_value('fanout.sequence_check');
+    v_state   bigint := pg_sequence_last_value('fanout.sequence_check');
+    v_affects boolean;
 begin
     if v_state = 0 then
         perform fanout.refuse_writes();
     elsif v_state is distinct from fanout.server_stamp() then
-        perform fanout.refuse_writes() from fanout.sequence_marks(2000) m
+        -- An append passes if only sequences that it does not use are behind. The next write then compares them again.
+        select bool_or(p_table not in ('entity', 'event')
+                       or m.sequence::text ~ '[.](entity_no_seq|event_seq_seq|outbox_lane_[0-7]|sequence_check)$') into v_affects
+          from fanout.sequence_marks(2000) m
           where case when m.highest > 0 then m.highest >= fanout.sequence_next(m.sequence) end;
-        perform setval('fanout.sequence_check', fanout.server_stamp());
+        if v_affects then
+            perform fanout.refuse_writes();
+        elsif v_affects is null then
+            perform setval('fanout.sequence_check', fanout.server_stamp());
+        end if;
+    elsif p_table in ('entity', 'event') and current_setting('transaction_isolation') = 'serializable'
+          and pg_relation_size('fanout.entity') <= 8192 then
+        -- In a new database, reading the highest number would make the first concurrent appends fail to serialize.
+        return true;
     elsif fanout.highest_number(p_table, 2000) >= fanout.sequence_next(p_sequence) then
         perform fanout.refuse_writes();
     end if;

@@ -4,7 +4,8 @@
 -- The result of the last comparison of the sequences with their data: server_stamp() if none was behind, and 0 if writes are refused
 -- until raise_sequences runs. Any other value makes the next write compare them.
 -- A sequence, because it is lost together with the others, survives a rollback, and costs one buffer to read.
-create sequence ${schema}.sequence_check as bigint minvalue 0 start 1;
+-- The minimum is not 0, because a test's cleaner may set every sequence to its minimum.
+create sequence ${schema}.sequence_check as bigint minvalue -1 start 1;
 
 -- Identifies this run of the server and this copy of the schema, so that a copied value of sequence_check proves nothing.
 -- IMMUTABLE, so that the planner computes it once: no plan outlives either.
@@ -107,14 +108,26 @@ $$;
 create function ${schema}.check_sequences(p_table text, p_sequence regclass) returns boolean
 language plpgsql security definer set search_path = pg_catalog, pg_temp set jit = off as $$
 declare
-    v_state bigint := pg_sequence_last_value('${schema}.sequence_check');
+    v_state   bigint := pg_sequence_last_value('${schema}.sequence_check');
+    v_affects boolean;
 begin
     if v_state = 0 then
         perform ${schema}.refuse_writes();
     elsif v_state is distinct from ${schema}.server_stamp() then
-        perform ${schema}.refuse_writes() from ${schema}.sequence_marks(2000) m
+        -- An append passes if only sequences that it does not use are behind. The next write then compares them again.
+        select bool_or(p_table not in ('entity', 'event')
+                       or m.sequence::text ~ '[.](entity_no_seq|event_seq_seq|outbox_lane_[0-7]|sequence_check)$') into v_affects
+          from ${schema}.sequence_marks(2000) m
           where case when m.highest > 0 then m.highest >= ${schema}.sequence_next(m.sequence) end;
-        perform setval('${schema}.sequence_check', ${schema}.server_stamp());
+        if v_affects then
+            perform ${schema}.refuse_writes();
+        elsif v_affects is null then
+            perform setval('${schema}.sequence_check', ${schema}.server_stamp());
+        end if;
+    elsif p_table in ('entity', 'event') and current_setting('transaction_isolation') = 'serializable'
+          and pg_relation_size('${schema}.entity') <= 8192 then
+        -- In a new database, reading the highest number would make the first concurrent appends fail to serialize.
+        return true;
     elsif ${schema}.highest_number(p_table, 2000) >= ${schema}.sequence_next(p_sequence) then
         perform ${schema}.refuse_writes();
     end if;
@@ -269,9 +282,20 @@ grant execute on function ${schema}.server_stamp, ${schema}.highest_number, ${sc
     ${schema}.may_draw, ${schema}.may_plan_draw, ${schema}.check_queue_change, ${schema}.expire_sequence_check to public;
 
 -- raise_sequences keeps its owner if another role runs this migration, and must be able to alter the sequence.
+-- Existing writers get privileges of their own, in case an administrator revokes those of PUBLIC.
 do $$
+declare
+    v_role pg_catalog.regrole := (select p.proowner from pg_catalog.pg_proc p where p.oid = '${schema}.raise_sequences'::pg_catalog.regproc);
 begin
-    execute pg_catalog.format('alter sequence ${schema}.sequence_check owner to %s',
-        (select p.proowner::pg_catalog.regrole from pg_catalog.pg_proc p where p.oid = '${schema}.raise_sequences'::pg_catalog.regproc));
+    execute pg_catalog.format('alter sequence ${schema}.sequence_check owner to %s', v_role);
+    for v_role in
+        select distinct a.grantee from pg_catalog.pg_class c cross join lateral pg_catalog.aclexplode(c.relacl) a
+         where c.oid = '${schema}.event'::pg_catalog.regclass and a.privilege_type = 'INSERT' and a.grantee not in (0, c.relowner)
+    loop
+        execute pg_catalog.format('grant usage on sequence ${schema}.sequence_check to %s', v_role);
+        execute pg_catalog.format('grant execute on function ${schema}.server_stamp, ${schema}.highest_number, ${schema}.refuse_writes,'
+            ' ${schema}.check_sequences, ${schema}.may_draw, ${schema}.may_plan_draw, ${schema}.check_queue_change,'
+            ' ${schema}.expire_sequence_check to %s', v_role);
+    end loop;
 end
 $$;

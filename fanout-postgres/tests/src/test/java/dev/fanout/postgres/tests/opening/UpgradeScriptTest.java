@@ -107,6 +107,15 @@ class UpgradeScriptTest {
     }
 
     @Test
+    void an_existing_appender_needs_no_privilege_of_public_for_the_sequence_check() {
+        open("v7_owner", MigrationMode.MIGRATE);
+        database.execute("revoke all on all sequences in schema v7 from public;"
+                + " revoke all on all functions in schema v7 from public");
+
+        database.execute("begin; set local role v7_appender; select v7.outbox_id(0); commit");
+    }
+
+    @Test
     void a_script_for_another_version_is_refused() {
         assertThatThrownBy(() -> database.execute(PostgresStore.upgradeScript("v7", 6)))
                 .hasStackTraceContaining("PostgresStore.upgradeScript(\"v7\", 7)");

@@ -17,6 +17,7 @@ import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.PostgresServer;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -233,6 +234,35 @@ class SequenceCheckTest {
                 .forEach(CompletableFuture::join);
 
         assertThat(database.number("select count(*) from fanout.event")).isEqualTo(81);
+    }
+
+    @Test
+    void an_append_passes_after_a_cleaner_has_kept_the_streams_and_reset_every_sequence() {
+        for (String value : List.of("1, false", "seqmin, false", "seqmin, true")) {
+            database.execute("truncate fanout.entity, fanout.event, fanout.outbox cascade;"
+                    + " select setval(seqrelid, " + value + ") from pg_sequence");
+
+            appends().get("new").run();
+            appends().get("emit").run();
+        }
+        assertRefused("stream", () -> database.execute("select fanout.may_draw('stream', 'fanout.stream_no_seq')"));
+    }
+
+    @Test
+    void the_first_appends_of_a_database_do_not_conflict_under_serializable() throws SQLException {
+        database.execute("truncate fanout.entity, fanout.event, fanout.outbox restart identity cascade");
+        try (Connection first = database.connect();
+                Connection second = database.connect()) {
+            for (Connection tx : List.of(first, second)) {
+                tx.setAutoCommit(false);
+                tx.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
+            }
+            fanout.append(first, change("acme", "a"));
+            fanout.append(second, change("acme", "b"));
+            first.commit();
+            second.commit();
+        }
+        assertThat(database.number("select count(*) from fanout.event")).isEqualTo(2);
     }
 
     @Test
