@@ -12,7 +12,7 @@ create table fanout.stream (
     retention    interval not null, -- how long its records are kept; in microseconds, as delays are
     sealed_sets  integer[] not null default 
 CASE
-    WHEN fanout.may_draw('stream'::text, 'fanout.stream_no_seq'::regclass) THEN '{}'::integer[]
+    WHEN fanout.may_draw('stream'::text, to_regclass('fanout.stream_no_seq'::text)) THEN '{}'::integer[]
     ELSE NULL::integer[]
 END,
     history      text,
@@ -49,7 +49,7 @@ create table fanout.event (
     version     bigint not null,
     occurred_at timestamp with time zone not null default 
 CASE
-    WHEN pg_sequence_last_value('fanout.sequence_check'::regclass) = fanout.server_stamp() OR fanout.check_sequences('entity'::text, 'fanout.entity_no_seq'::regclass) THEN clock_timestamp()
+    WHEN fanout.may_append() THEN clock_timestamp()
     ELSE NULL::timestamp with time zone
 END,
     id          uuid not null,
@@ -161,7 +161,7 @@ create table fanout.attachment (
     declared          jsonb not null,
     attached_at       timestamp with time zone not null default 
 CASE
-    WHEN fanout.may_draw('attachment'::text, 'fanout.attachment_no_seq'::regclass) THEN clock_timestamp()
+    WHEN fanout.may_draw('attachment'::text, to_regclass('fanout.attachment_no_seq'::text)) THEN clock_timestamp()
     ELSE NULL::timestamp with time zone
 END,
     needs_rebuild     boolean not null default false, -- records were gone before its cursor got to them

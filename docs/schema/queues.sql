@@ -24,7 +24,7 @@ create table fanout.queue_instance (
     discarded     bigint not null default 0, -- parked events that were given up
     registered_at timestamp with time zone not null default 
 CASE
-    WHEN fanout.may_draw('queue_instance'::text, 'fanout.queue_instance_no_seq'::regclass) THEN clock_timestamp()
+    WHEN fanout.may_draw('queue_instance'::text, to_regclass('fanout.queue_instance_no_seq'::text)) THEN clock_timestamp()
     ELSE NULL::timestamp with time zone
 END,
     removed_at    timestamp with time zone,
@@ -60,7 +60,7 @@ create table fanout.queue_item (
     version     bigint not null,
     enqueued_at timestamp with time zone not null default 
 CASE
-    WHEN fanout.may_draw('queue_item'::text, 'fanout.queue_item_no_seq'::regclass) THEN clock_timestamp()
+    WHEN fanout.may_draw('queue_item'::text, to_regclass('fanout.queue_item_no_seq'::text)) THEN clock_timestamp()
     ELSE NULL::timestamp with time zone
 END,
     tenant      text not null,

@@ -443,6 +443,18 @@ AS $function$
                 else fanout.check_sequences(p_table, p_sequence) end
 $function$;
 
+-- function may_append (V44)
+-- The check for an event. A default with a regclass constant would depend on that sequence, which prevents DROP IDENTITY.
+-- Each read of a sequence adds almost 2% to an append, so an event reads only sequence_check. The inlined body names the entity's
+-- sequence, so that a RESTART of it discards cached plans and may_plan_draw runs again.
+CREATE OR REPLACE FUNCTION fanout.may_append()
+ RETURNS boolean
+ LANGUAGE sql
+AS $function$
+    select pg_catalog.pg_sequence_last_value('fanout.sequence_check') = fanout.server_stamp()
+           or fanout.check_sequences('entity', 'fanout.entity_no_seq')
+$function$;
+
 -- function may_plan_draw (V44)
 -- may_draw for the sequences of an append. Declared IMMUTABLE, so that it runs when a statement is planned and costs a prepared
 -- statement nothing. After a move, every session plans its statements again.

@@ -147,22 +147,32 @@ language sql as $$
                 else ${schema}.check_sequences(p_table, p_sequence) end
 $$;
 
+-- The check for an event. A default with a regclass constant would depend on that sequence, which prevents DROP IDENTITY.
+-- Each read of a sequence adds almost 2% to an append, so an event reads only sequence_check. The inlined body names the entity's
+-- sequence, so that a RESTART of it discards cached plans and may_plan_draw runs again.
+create function ${schema}.may_append() returns boolean
+language sql as $$
+    select pg_catalog.pg_sequence_last_value('${schema}.sequence_check') = ${schema}.server_stamp()
+           or ${schema}.check_sequences('entity', '${schema}.entity_no_seq')
+$$;
+
 -- A default is part of a statement's cached plan, whereas a trigger or a constraint is set up for each execution. A restore supplies
 -- every column, so it is never refused. An entity is written together with an event.
--- Each read of a sequence adds almost 2% to an append, so an event reads only sequence_check. Its default names the entity's
--- sequence, so that a RESTART of it discards cached plans and may_plan_draw runs again.
 -- The other tables need no check: their primary keys refuse a number that is in use, and an unused one is as good as a new one.
 alter table ${schema}.event alter occurred_at set default
-    case when pg_catalog.pg_sequence_last_value('${schema}.sequence_check') = ${schema}.server_stamp()
-              or ${schema}.check_sequences('entity', '${schema}.entity_no_seq') then pg_catalog.clock_timestamp() end;
+    case when ${schema}.may_append() then pg_catalog.clock_timestamp() end;
 alter table ${schema}.stream alter sealed_sets set default
-    case when ${schema}.may_draw('stream', '${schema}.stream_no_seq') then '{}'::integer[] end;
+    case when ${schema}.may_draw('stream', pg_catalog.to_regclass('${schema}.stream_no_seq'))
+         then '{}'::integer[] end;
 alter table ${schema}.attachment alter attached_at set default
-    case when ${schema}.may_draw('attachment', '${schema}.attachment_no_seq') then pg_catalog.clock_timestamp() end;
+    case when ${schema}.may_draw('attachment', pg_catalog.to_regclass('${schema}.attachment_no_seq'))
+         then pg_catalog.clock_timestamp() end;
 alter table ${schema}.queue_instance alter registered_at set default
-    case when ${schema}.may_draw('queue_instance', '${schema}.queue_instance_no_seq') then pg_catalog.clock_timestamp() end;
+    case when ${schema}.may_draw('queue_instance', pg_catalog.to_regclass('${schema}.queue_instance_no_seq'))
+         then pg_catalog.clock_timestamp() end;
 alter table ${schema}.queue_item alter enqueued_at set default
-    case when ${schema}.may_draw('queue_item', '${schema}.queue_item_no_seq') then pg_catalog.clock_timestamp() end;
+    case when ${schema}.may_draw('queue_item', pg_catalog.to_regclass('${schema}.queue_item_no_seq'))
+         then pg_catalog.clock_timestamp() end;
 
 -- may_draw for the sequences of an append. Declared IMMUTABLE, so that it runs when a statement is planned and costs a prepared
 -- statement nothing. After a move, every session plans its statements again.
@@ -279,7 +289,8 @@ $$;
 -- Existing roles must keep working where default privileges withhold EXECUTE. A caller can cause no more than a comparison.
 grant usage, select on sequence ${schema}.sequence_check to public;
 grant execute on function ${schema}.server_stamp, ${schema}.highest_number, ${schema}.refuse_writes, ${schema}.check_sequences,
-    ${schema}.may_draw, ${schema}.may_plan_draw, ${schema}.check_queue_change, ${schema}.expire_sequence_check to public;
+    ${schema}.may_append, ${schema}.may_draw, ${schema}.may_plan_draw, ${schema}.check_queue_change,
+    ${schema}.expire_sequence_check to public;
 
 -- raise_sequences keeps its owner if another role runs this migration, and must be able to alter the sequence.
 -- Existing writers get privileges of their own, in case an administrator revokes those of PUBLIC.
@@ -294,7 +305,7 @@ begin
     loop
         execute pg_catalog.format('grant usage on sequence ${schema}.sequence_check to %s', v_role);
         execute pg_catalog.format('grant execute on function ${schema}.server_stamp, ${schema}.highest_number, ${schema}.refuse_writes,'
-            ' ${schema}.check_sequences, ${schema}.may_draw, ${schema}.may_plan_draw, ${schema}.check_queue_change,'
+            ' ${schema}.check_sequences, ${schema}.may_append, ${schema}.may_draw, ${schema}.may_plan_draw, ${schema}.check_queue_change,'
             ' ${schema}.expire_sequence_check to %s', v_role);
     end loop;
 end
