@@ -170,6 +170,31 @@ public final class Append {
     }
 
     /**
+     * Adds an event of a declared type for each payload. For an {@link EventType#deletion}, it adds a tombstone and
+     * clears the state.
+     *
+     * @param <P> the payload's class
+     * @param type the event type
+     * @param payload the object to encode as the payload; null only for {@code Void}
+     * @param more the payloads of further events
+     * @return the append
+     * @throws IllegalArgumentException if a payload is missing
+     * @since 0.9.0
+     */
+    @SafeVarargs // With fixed arity, event(row.get("type"), ..) would be ambiguous for a generic get.
+    public final <P> Append event(EventType<P> type, @Nullable P payload, P... more) {
+        if (payload == null && type.payloadClass() != Void.class) {
+            throw new IllegalArgumentException("the payload of '" + type + "' is null; pass a "
+                    + type.payloadClass().getName() + ", or declare the type with Void.class");
+        }
+        Append result = withEvent(type.name(), new Content(null, payload), type.isDeletion());
+        for (P next : more) {
+            result = result.event(type, next);
+        }
+        return result;
+    }
+
+    /**
      * Adds an event with JSON text as its payload.
      *
      * @param type the event type

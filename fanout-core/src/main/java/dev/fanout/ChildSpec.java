@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,11 +35,82 @@ public final class ChildSpec<T> {
         QUEUE
     }
 
+    /**
+     * Handles the events of one type, at least once.
+     *
+     * @param <P> the payload's class
+     * @since 0.9.0
+     */
+    @FunctionalInterface
+    public interface Handler<P> {
+        /**
+         * Applies an event, as {@link Projection#apply(Event)} does.
+         *
+         * @param payload the result of {@link EventType#decode}
+         * @param event the event
+         * @throws Exception on failure
+         */
+        void handle(P payload, Event event) throws Exception;
+    }
+
+    /**
+     * Handles the events of one type in the delivery's transaction, exactly once.
+     *
+     * @param <P> the payload's class
+     * @param <T> the store's transaction handle
+     * @since 0.9.0
+     */
+    @FunctionalInterface
+    public interface TransactionalHandler<P, T> {
+        /**
+         * Applies an event, as {@link TransactionalProjection#apply(Event, Object)} does.
+         *
+         * @param payload the result of {@link EventType#decode}
+         * @param event the event
+         * @param tx the delivery's transaction
+         * @throws Exception on failure
+         */
+        void handle(P payload, Event event, T tx) throws Exception;
+    }
+
+    /**
+     * The reset of a child whose handlers take no transaction.
+     *
+     * @since 0.9.0
+     */
+    @FunctionalInterface
+    public interface Reset {
+        /**
+         * Empties the derived store.
+         *
+         * @throws Exception on failure
+         */
+        void reset() throws Exception;
+    }
+
+    /**
+     * The reset of a child whose handlers take a transaction.
+     *
+     * @param <T> the store's transaction handle
+     * @since 0.9.0
+     */
+    @FunctionalInterface
+    public interface TransactionalReset<T> {
+        /**
+         * Deletes the derived rows.
+         *
+         * @param tx the transaction to use
+         * @throws Exception on failure
+         */
+        void reset(T tx) throws Exception;
+    }
+
     private final String name;
     private @Nullable String stream;
     private @Nullable Kind kind;
     private @Nullable Projection projection;
     private @Nullable TransactionalProjection<T> transactional;
+    private TypedHandlers<T> handlers = new TypedHandlers<>(List.of(), null, null);
     private @Nullable String target;
     private boolean fromBeginning;
     private Duration delay = Duration.ZERO;
@@ -69,6 +141,7 @@ public final class ChildSpec<T> {
         this.kind = other.kind;
         this.projection = other.projection;
         this.transactional = other.transactional;
+        this.handlers = other.handlers;
         this.target = other.target;
         this.fromBeginning = other.fromBeginning;
         this.delay = other.delay;
@@ -151,6 +224,108 @@ public final class ChildSpec<T> {
         ChildSpec<T> copy = withKind(Kind.TRANSACTIONAL);
         copy.transactional = Objects.requireNonNull(inTransaction, "projection");
         return copy;
+    }
+
+    /**
+     * Delivers the events of a type to a handler. A child's handlers form its {@linkplain #projection(Projection)
+     * projection}, and their types form its {@linkplain #filter(Filter) filter}. A declared filter may add conditions,
+     * but no types. A tombstone is routed by its type, such as {@link EventType#deletionOf}.
+     *
+     * <p>{@link FanoutBuilder#build()} refuses two handlers of one type, and a class that the codec cannot decode.
+     *
+     * @param <P> the payload's class
+     * @param type the event type, after any upcasters
+     * @param handler applies the event by returning, and fails it by throwing; it has no {@link Outcome}
+     * @return the declaration
+     * @throws IllegalArgumentException if the child has another target, or handlers that take a transaction
+     * @since 0.9.0
+     */
+    public <P> ChildSpec<T> on(EventType<P> type, Handler<? super P> handler) {
+        Objects.requireNonNull(handler, "handler");
+        return withHandler(Kind.PLAIN, type, (payload, event, tx) -> handler.handle(payload, event));
+    }
+
+    /**
+     * As {@link #on(EventType, Handler)}, but the handlers form a {@link TransactionalProjection}.
+     *
+     * @param <P> the payload's class
+     * @param type the event type, after any upcasters
+     * @param handler applies the event by returning, and fails it by throwing; it has no {@link Outcome}
+     * @return the declaration
+     * @throws IllegalArgumentException if the child has another target, or handlers that take no transaction
+     * @since 0.9.0
+     */
+    public <P> ChildSpec<T> on(EventType<P> type, TransactionalHandler<? super P, T> handler) {
+        return withHandler(Kind.TRANSACTIONAL, type, Objects.requireNonNull(handler, "handler"));
+    }
+
+    /**
+     * Empties the store of the child's {@linkplain #on(EventType, Handler) handlers} before a rebuild in place.
+     *
+     * @param reset the action
+     * @return the declaration
+     * @throws IllegalArgumentException if the child has a reset, another target, or handlers that take a transaction
+     * @since 0.9.0
+     */
+    public ChildSpec<T> onReset(Reset reset) {
+        Objects.requireNonNull(reset, "reset");
+        return withReset(Kind.PLAIN, tx -> reset.reset());
+    }
+
+    /**
+     * Deletes the rows of the child's {@linkplain #on(EventType, TransactionalHandler) handlers} before a rebuild in place.
+     *
+     * @param reset the action
+     * @return the declaration
+     * @throws IllegalArgumentException if the child has a reset, another target, or handlers that take no transaction
+     * @since 0.9.0
+     */
+    public ChildSpec<T> onReset(TransactionalReset<T> reset) {
+        return withReset(Kind.TRANSACTIONAL, Objects.requireNonNull(reset, "reset"));
+    }
+
+    private <P> ChildSpec<T> withHandler(Kind how, EventType<P> type, TransactionalHandler<? super P, T> handler) {
+        return withHandlers(
+                how, handlers.with(new TypedHandlers.Route<>(Objects.requireNonNull(type, "type"), handler)));
+    }
+
+    private ChildSpec<T> withReset(Kind how, TransactionalReset<T> reset) {
+        if (handlers.reset() != null) {
+            throw new IllegalArgumentException("child " + name + " already has onReset(..); merge the two actions");
+        }
+        return withHandlers(how, new TypedHandlers<>(handlers.routes(), reset, null));
+    }
+
+    private ChildSpec<T> withHandlers(Kind how, TypedHandlers<T> all) {
+        ChildSpec<T> copy = isTyped() ? new ChildSpec<>(this) : withKind(how);
+        if (copy.kind != how) {
+            throw new IllegalArgumentException("child " + name + " takes a transaction in only some of its on(..) and"
+                    + " onReset(..); add the parameter to all of them, or declare another child");
+        }
+        copy.handlers = all;
+        copy.projection = how == Kind.PLAIN ? all.plain() : null;
+        copy.transactional = how == Kind.PLAIN ? null : all.transactional();
+        return copy;
+    }
+
+    private boolean isTyped() {
+        return !handlers.routes().isEmpty() || handlers.reset() != null;
+    }
+
+    /** Returns the declaration whose handlers, if it has any, report to an engine. */
+    ChildSpec<T> reportingTo(Supplier<Fanout<?>> engine) {
+        if (!isTyped()) {
+            return this;
+        }
+        var reporting = new TypedHandlers<>(handlers.routes(), handlers.reset(), new UnhandledErasures(name, engine));
+        return withHandlers(Objects.requireNonNull(kind), reporting);
+    }
+
+    /** Checks the parts of the declaration that the engine cannot see. */
+    void check(Codec codec) {
+        if (isTyped()) {
+            handlers.check(name, filter, codec);
+        }
     }
 
     /**
@@ -695,9 +870,9 @@ public final class ChildSpec<T> {
         return delay;
     }
 
-    /** {@return the declarative filter, or null if there is none} */
+    /** {@return the declarative filter, which includes the types of any handlers, or null if there is none} */
     public @Nullable Filter filter() {
-        return filter;
+        return isTyped() ? handlers.filter(filter) : filter;
     }
 
     /** {@return the name of the filter function, or null if there is none} */

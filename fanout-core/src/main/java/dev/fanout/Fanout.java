@@ -541,7 +541,14 @@ public final class Fanout<T> implements AutoCloseable {
 
     /** {@return the API for attaching and detaching children at run time, and for managing parked events} */
     public Children<T> children() {
-        return new DefaultChildren<>(engine);
+        return new DefaultChildren<>(engine, child -> {
+            child.check(codec());
+            return child.reportingTo(() -> this);
+        });
+    }
+
+    long nanoTime() {
+        return engine.store().platform().nanoTime();
     }
 
     /**

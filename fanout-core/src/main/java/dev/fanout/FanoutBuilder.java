@@ -8,6 +8,7 @@ import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.engine.EngineAccess;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -37,6 +38,7 @@ public final class FanoutBuilder<T> {
     }
 
     private final EngineBuilder<T> delegate;
+    private final AtomicReference<Fanout<T>> built = new AtomicReference<>();
 
     FanoutBuilder(Store<T> store) {
         this.delegate = new EngineBuilder<>(store);
@@ -69,8 +71,9 @@ public final class FanoutBuilder<T> {
      */
     public FanoutBuilder<T> child(String name, UnaryOperator<ChildSpec<T>> spec) {
         Objects.requireNonNull(spec, "spec");
-        delegate.add(Objects.requireNonNull(
-                spec.apply(ChildSpec.named(name)), () -> "the spec of child " + name + " returned null"));
+        ChildSpec<T> child = Objects.requireNonNull(
+                spec.apply(ChildSpec.named(name)), () -> "the spec of child " + name + " returned null");
+        delegate.add(child.reportingTo(() -> Objects.requireNonNull(built.get())));
         return this;
     }
 
@@ -255,6 +258,8 @@ public final class FanoutBuilder<T> {
      * @throws StartRefusedException if the declarations conflict with each other or with the stored ones
      */
     public Fanout<T> build() {
-        return new Fanout<>(delegate.build());
+        Fanout<T> fanout = new Fanout<>(delegate.build((child, config) -> child.check(config.codec())));
+        built.set(fanout);
+        return fanout;
     }
 }

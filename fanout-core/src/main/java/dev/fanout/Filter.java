@@ -112,7 +112,7 @@ public final class Filter {
         }
     }
 
-    private Filter(Collection<String> types, Collection<String> prefixes, List<Condition> conditions) {
+    Filter(Collection<String> types, Collection<String> prefixes, List<Condition> conditions) {
         this.types = sorted(types);
         this.prefixes = sorted(prefixes);
         this.conditions = List.copyOf(conditions);
@@ -144,6 +144,19 @@ public final class Filter {
                 Stream.concat(Stream.of(pattern), Stream.of(Objects.requireNonNull(more, "more")))
                         .toList(),
                 List.of());
+    }
+
+    /**
+     * Creates a filter that matches any of the given event types.
+     *
+     * @param type an event type
+     * @param more further event types
+     * @return the filter
+     * @since 0.9.0
+     */
+    public static Filter of(EventType<?> type, EventType<?>... more) {
+        Stream<EventType<?>> all = Stream.concat(Stream.of(type), Stream.of(more));
+        return new Filter(all.map(EventType::name).toList(), List.of(), List.of());
     }
 
     /**

@@ -25,6 +25,7 @@
  *   <li>{@link dev.fanout.Fanout} is the engine, and {@link dev.fanout.FanoutBuilder} builds it.
  *   <li>{@link dev.fanout.StreamSpec} declares a stream, which is a log of events.
  *   <li>{@link dev.fanout.ChildSpec} declares a child, which is a named reader of a stream.
+ *   <li>{@link dev.fanout.EventType} declares the name and the class of an event.
  *   <li>{@link dev.fanout.Append} describes the events to append to one entity.
  *   <li>{@link dev.fanout.Projection} receives each {@link dev.fanout.Event} at least once, and returns an
  *       {@link dev.fanout.Outcome}.

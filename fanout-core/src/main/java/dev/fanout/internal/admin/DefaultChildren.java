@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -48,9 +49,11 @@ public final class DefaultChildren<T> implements Children<T> {
     private static final Pattern CAUSE_KEY = Pattern.compile("[0-9a-f]{1,64}");
 
     private final Engine<T> engine;
+    private final UnaryOperator<ChildSpec<T>> beforeAttach;
 
-    public DefaultChildren(Engine<T> engine) {
+    public DefaultChildren(Engine<T> engine, UnaryOperator<ChildSpec<T>> beforeAttach) {
         this.engine = engine;
+        this.beforeAttach = beforeAttach;
     }
 
     @Override
@@ -67,8 +70,9 @@ public final class DefaultChildren<T> implements Children<T> {
     }
 
     @Override
-    public boolean attach(ChildSpec<T> child) {
-        EngineBuilder.checkComplete(Objects.requireNonNull(child, "child"));
+    public boolean attach(ChildSpec<T> spec) {
+        ChildSpec<T> child = beforeAttach.apply(Objects.requireNonNull(spec, "child"));
+        EngineBuilder.checkComplete(child);
         ChildValidator.check(child, engine.engineConfig().streams());
         StreamTreeValidator.check(Stream.concat(
                         engine.services().childRegistry().all().stream()

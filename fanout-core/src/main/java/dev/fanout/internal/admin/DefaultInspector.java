@@ -50,7 +50,7 @@ public final class DefaultInspector implements Inspector, DeliveryTrace.Source {
 
     @Override
     public Topology topology() {
-        List<Children.Child> listed = new DefaultChildren<>(engine).list();
+        List<Children.Child> listed = new DefaultChildren<>(engine, child -> child).list();
         Map<String, Attachment> attachments = engine.store().attachments().all().stream()
                 .map(Attachments.Stored::attachment)
                 .collect(Collectors.toMap(Attachment::child, attachment -> attachment));

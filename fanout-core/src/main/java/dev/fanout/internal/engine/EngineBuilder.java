@@ -43,6 +43,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -191,8 +192,8 @@ public final class EngineBuilder<T> implements EngineAccess.Declarations {
         nodeName = value;
     }
 
-    /** Validates all declarations and creates the engine. */
-    public Engine<T> build() {
+    /** Validates all declarations, each child also with the given check, and creates the engine. */
+    public Engine<T> build(BiConsumer<ChildSpec<T>, EngineConfig<T>> check) {
         long begun = store.platform().nanoTime();
         completions.forEach(completion -> completion.complete(streams, () -> storedLayout(store)));
         completions.clear();
@@ -231,6 +232,7 @@ public final class EngineBuilder<T> implements EngineAccess.Declarations {
                 periodicWork,
                 serialChildren,
                 handlers);
+        children.values().forEach(child -> check.accept(child, engineConfig));
         children.values().forEach(engineConfig::childFilter);
         AuditDefinition.checkAll(engineConfig, store);
         return new Engine<>(store, engineConfig, waited);
@@ -244,7 +246,7 @@ public final class EngineBuilder<T> implements EngineAccess.Declarations {
     public static void checkComplete(ChildSpec<?> child) {
         if (child.kind() == null) {
             throw new StartRefusedException("child '" + child.name() + "' has no destination: give it a projection(..),"
-                    + " selfGated(..), transactional(..), stream(..) or queue()");
+                    + " on(..), selfGated(..), transactional(..), stream(..) or queue()");
         }
         if (child.stream() == null) {
             throw new StartRefusedException("child '" + child.name() + "' has no source stream: name one with of(..)");

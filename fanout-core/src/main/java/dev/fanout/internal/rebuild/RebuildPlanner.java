@@ -61,6 +61,7 @@ public record RebuildPlanner<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
                     spec,
                     "its projection does not implement reset(), so its store cannot be emptied: implement reset() (@OnReset"
                             + " in Spring, or @OnReset(\"" + child + "\") for a @FanoutHandler;"
+                            + " onReset(..) beside on(..);"
                             + " with Generations, on the projection that open(..) returns). The option"
                             + " SIDE_EFFECTS skips this check, but then applies every event again on top of the existing"
                             + " data, which doubles counters and repeats emails");

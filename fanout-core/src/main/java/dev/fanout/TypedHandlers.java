@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout;
+
+import dev.fanout.ChildSpec.TransactionalHandler;
+import dev.fanout.ChildSpec.TransactionalReset;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The handlers of {@link ChildSpec#on}, and the filter and projection that follow from them. Plain handlers are kept as
+ * transactional ones that ignore their transaction.
+ *
+ * @param erasures null until the child is given to an engine
+ */
+record TypedHandlers<T>(
+        List<Route<?, T>> routes,
+        @Nullable TransactionalReset<T> reset,
+        @Nullable UnhandledErasures erasures) {
+
+    record Route<P, T>(EventType<P> type, TransactionalHandler<? super P, T> handler) {
+        void call(Event event, T tx) throws Exception {
+            handler.handle(type.decode(event), event, tx);
+        }
+    }
+
+    TypedHandlers<T> with(Route<?, T> route) {
+        return new TypedHandlers<>(
+                Stream.concat(routes.stream(), Stream.of(route)).toList(), reset, erasures);
+    }
+
+    private List<String> types() {
+        return routes.stream().map(route -> route.type().name()).toList();
+    }
+
+    Filter filter(@Nullable Filter declared) {
+        return new Filter(types(), List.of(), declared == null ? List.of() : declared.conditions());
+    }
+
+    void check(String child, @Nullable Filter declared, Codec codec) {
+        String subject = "child '" + child + "' ";
+        if (routes.isEmpty()) {
+            throw new StartRefusedException(subject + "has onReset(..), but no handler: add on(..)");
+        }
+        if (declared != null && !declared.isAnyType()) {
+            throw new StartRefusedException(subject + "has a filter that names event types, but its handlers select"
+                    + " them: remove the filter, or start it with Filter.anyType()");
+        }
+        Set<String> seen = new HashSet<>();
+        for (Route<?, T> route : routes) {
+            EventType<?> type = route.type();
+            if (!seen.add(type.name())) {
+                throw new StartRefusedException(
+                        subject + "has two handlers of '" + type + "': merge them, or declare another child");
+            }
+            try {
+                if (type.payloadClass() != Void.class) {
+                    codec.checkDecodable(type.payloadClass());
+                }
+            } catch (CodecException failure) {
+                throw new StartRefusedException(
+                        subject + "cannot read '" + type + "': " + failure.getMessage(), failure);
+            }
+        }
+    }
+
+    /** The engine allows a rebuild in place if the class overrides {@code reset}, so only a declared reset does. */
+    TransactionalProjection<T> transactional() {
+        TransactionalReset<T> action = reset;
+        if (action == null) {
+            return this::route;
+        }
+        return new TransactionalProjection<>() {
+            @Override
+            public Outcome apply(Event event, T tx) throws Exception {
+                return route(event, tx);
+            }
+
+            @Override
+            public void reset(T tx) throws Exception {
+                action.reset(tx);
+                if (erasures != null) {
+                    erasures.resolve(types());
+                }
+            }
+        };
+    }
+
+    @SuppressWarnings("NullAway") // plain handlers ignore the transaction
+    Projection plain() {
+        if (reset == null) {
+            return event -> route(event, null);
+        }
+        return new Projection() {
+            @Override
+            public Outcome apply(Event event) throws Exception {
+                return route(event, null);
+            }
+
+            @Override
+            public void reset() throws Exception {
+                transactional().reset(null);
+            }
+        };
+    }
+
+    private Outcome route(Event event, T tx) throws Exception {
+        for (Route<?, T> route : routes) {
+            if (route.type().matches(event)) {
+                route.call(event, tx);
+                return Outcome.applied();
+            }
+        }
+        if (event.erased() && erasures != null) {
+            erasures.report(event);
+        }
+        return Outcome.skip("no handler takes the type " + event.type());
+    }
+}
