@@ -4,72 +4,50 @@ package dev.fanout.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Append;
-import dev.fanout.Event;
 import dev.fanout.Fanout;
-import dev.fanout.Outcome;
-import dev.fanout.Projection;
 import dev.fanout.postgres.PostgresStore;
-import dev.fanout.testkit.Drained;
+import dev.fanout.testkit.ChildJvm;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
-import java.sql.Connection;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
-import javax.sql.DataSource;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs the README's example in plain Java. */
+/** Runs the README's example in a JVM of its own, whose exit ends fanout's daemon threads. */
 @FanoutTest
 @Tag("long")
 class ReadmeExampleTest {
 
-    interface Mailer {
-        void send(String email);
-    }
-
-    private final List<String> mails = new CopyOnWriteArrayList<>();
-    private final Mailer mailer = mails::add;
-
-    // snippet: readme-projection
-    record Placed(String email) {}
-
-    class Confirmations implements Projection {
-        @Override
-        public Outcome apply(Event event) {
-            mailer.send(event.payload().as(Placed.class).email());
-            return Outcome.applied();
-        }
-    }
-    // end
-
     @Test
-    void an_order_is_saved_and_confirmed(TestDatabase database) throws SQLException {
-        database.execute("create table orders (id text primary key, email text)");
-        DataSource dataSource = database.pool(4);
+    void the_program_confirms_its_order_before_it_exits_and_ignores_other_event_types(TestDatabase database)
+            throws Exception {
+        database.execute("create table orders (id text, email text)");
 
-        // snippet: readme-append
-        var store = PostgresStore.of(dataSource);
-        var fanout = Fanout.builder(store).stream("orders", s -> s.entities("order"))
-                .child("mail", c -> c.of("orders").projection(new Confirmations()))
-                .build();
-        fanout.start();
-
-        try (Connection tx = dataSource.getConnection();
-                var sql = tx.createStatement()) {
-            tx.setAutoCommit(false);
-            sql.execute("insert into orders values ('42', 'ada@example.com')");
-            fanout.append(tx, Append.to("order", "42").event("order.placed", new Placed("ada@example.com")));
-            tx.commit();
-        }
-        // end
-
-        try (fanout) {
-            Drained.await(fanout, Duration.ofSeconds(30));
-        }
+        assertThat(mailsOfOneRun(database)).containsExactly("mail to ada@example.com");
         assertThat(database.column("select id from orders")).containsExactly("42");
-        assertThat(mails).containsExactly("ada@example.com");
+
+        // The second run waits for a later event of this order, so it must pass the cancellation first.
+        var cancelled = Append.to("order", "42").event("order.cancelled", Map.of("email", "bob@example.com"));
+        try (var fanout = Fanout.builder(PostgresStore.of(database.pool(2))).stream("orders", s -> s.entities("order"))
+                .build()) {
+            fanout.inTransaction(tx -> fanout.append(tx, cancelled));
+        }
+        assertThat(mailsOfOneRun(database)).containsExactly("mail to ada@example.com");
+    }
+
+    private static List<String> mailsOfOneRun(TestDatabase database) {
+        try (ChildJvm program = ChildJvm.running(ReadmeExample.class)
+                .arguments(database.jdbcUrl(), database.user(), database.password())
+                .start()) {
+            program.awaitLine("^mail to ada", Duration.ofMinutes(2));
+            int exitCode = program.awaitExit(Duration.ofMinutes(2));
+            assertThat(exitCode).as("exit code after %s", program.output()).isZero();
+            return program.output()
+                    .lines()
+                    .filter(line -> line.startsWith("mail to "))
+                    .toList();
+        }
     }
 }
