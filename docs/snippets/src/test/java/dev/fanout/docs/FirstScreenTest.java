@@ -25,6 +25,6 @@ class FirstScreenTest {
         } finally {
             System.setOut(original);
         }
-        assertThat(printed.toString(UTF_8).lines()).containsOnlyOnce("42 is now pump-7");
+        assertThat(printed.toString(UTF_8).lines()).containsOnlyOnce("Renamed[name=pump-7]");
     }
 }

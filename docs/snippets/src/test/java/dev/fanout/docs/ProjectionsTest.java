@@ -7,6 +7,7 @@ import dev.fanout.Append;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
+import dev.fanout.Filter;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
@@ -52,7 +53,7 @@ class ProjectionsTest {
             try (PreparedStatement upsert = tx.prepareStatement("insert into asset_name (id, name) values (?, ?)"
                     + " on conflict (id) do update set name = excluded.name")) {
                 upsert.setString(1, event.entity().id());
-                upsert.setString(2, event.payload().as(String.class));
+                upsert.setString(2, event.deleted() ? null : event.payload().as(String.class));
                 upsert.executeUpdate();
             }
             return Outcome.applied();
@@ -92,20 +93,22 @@ class ProjectionsTest {
 
     @Test
     void derived_rows_and_a_report_follow_the_primary() throws Exception {
-        database.execute("create table asset_name (id text primary key, name text not null)");
+        database.execute("create table asset_name (id text primary key, name text)");
         createReportTable();
         DataSource dataSource = database.pool(5);
         // snippet: declare-projections
+        var names = Filter.type("asset.renamed", "asset.deleted");
         var store = PostgresStore.of(dataSource);
         Fanout<Connection> fanout = Fanout.builder(store).stream("assets", s -> s.entities("asset"))
-                .child("names-table", c -> c.of("assets").transactional(new NamesTable()))
-                .child("names-report", c -> c.of("assets").selfGated(new NamesReport(reporting)))
+                .child("names-table", c -> c.of("assets").filter(names).transactional(new NamesTable()))
+                .child("names-report", c -> c.of("assets").filter(names).selfGated(new NamesReport(reporting)))
                 .build();
         fanout.start();
         // end
         try (fanout) {
-            fanout.inTransaction(
-                    tx -> fanout.append(tx, Append.to("asset", "42").event("asset.renamed", "pump-7")));
+            fanout.inTransaction(tx -> fanout.append(
+                    tx,
+                    Append.to("asset", "42").event("asset.renamed", "pump-7").event("asset.moved", "hall 2")));
             Drained.await(fanout, Duration.ofSeconds(30));
         }
         assertThat(database.text("select name from asset_name where id = '42'")).isEqualTo("pump-7");

@@ -3,7 +3,6 @@ package dev.fanout.docs.plain;
 
 // snippet: plain-Main
 import com.zaxxer.hikari.HikariDataSource;
-import dev.fanout.Rebuild;
 import java.time.Duration;
 
 public class Main {
@@ -13,16 +12,23 @@ public class Main {
         pool.setUsername(args[1]);
         pool.setPassword(args[2]);
         try (pool;
-                var fanout = Assets.start(pool)) {
-            var renamed = Assets.rename(fanout, "42", "pump-8");
-            fanout.awaitApplied("counts", renamed, Duration.ofSeconds(30));
+                var fanout = Billing.start(pool)) {
+            var last = Billing.appendExamples(fanout);
+            fanout.awaitApplied("sales", last, Duration.ofSeconds(30));
 
-            fanout.rebuilds().start("counts");
-            Rebuild rebuild = fanout.rebuilds()
-                    .await("counts", Duration.ofMinutes(1), progress -> {})
+            fanout.rebuilds().start("sales");
+            var rebuild = fanout.rebuilds()
+                    .await("sales", Duration.ofMinutes(1), progress -> {})
                     .orElseThrow();
             System.out.println(rebuild.state() + " after " + rebuild.applied() + " events");
-            Monitor.print(fanout);
+
+            var status = fanout.status();
+            for (var child : status.children()) {
+                System.out.println(child.child() + " lags by " + child.lag().events());
+            }
+            for (var problem : fanout.inspect().problems(status)) {
+                System.out.println(problem.kind() + ": " + problem.subject());
+            }
         }
     }
 }

@@ -35,7 +35,8 @@ class PlainJavaGuideTest {
 
         String output = String.join("\n", printed.toString(UTF_8).lines().toList());
         assertThat(Files.readString(Path.of("..", "guide", "plain-java.md"))).contains("```\n" + output + "\n```");
-        assertThat(database.number("select renames from rename_count")).isEqualTo(2);
+        assertThat(database.column("select sale::text from sale")).containsExactly("(1,500,Brazil)");
+        assertThat(database.column("select country from residence")).containsExactly("Portugal");
     }
 
     /** Maven 3.8's own Surefire finds no JUnit 5 test, and reports success. */

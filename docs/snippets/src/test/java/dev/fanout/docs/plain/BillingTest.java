@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.docs.plain;
 
-// snippet: plain-RenameCountsTest
+// snippet: plain-BillingTest
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.testkit.Drained;
@@ -11,15 +11,14 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 @FanoutTest
-class RenameCountsTest {
+class BillingTest {
     @Test
-    void each_rename_is_counted(TestDatabase database) throws Exception {
-        try (var fanout = Assets.start(database.pool(4))) {
-            Assets.rename(fanout, "42", "pump-7");
-            Assets.rename(fanout, "42", "pump-8");
+    void a_sale_keeps_its_country(TestDatabase database) throws Exception {
+        try (var fanout = Billing.start(database.pool(4))) {
+            Billing.appendExamples(fanout);
             Drained.await(fanout, Duration.ofSeconds(30));
         }
-        assertThat(database.number("select renames from rename_count")).isEqualTo(2);
+        assertThat(database.column("select country from sale")).containsExactly("Brazil");
     }
 }
 // end
