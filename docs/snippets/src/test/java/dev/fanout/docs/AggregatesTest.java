@@ -39,6 +39,9 @@ class AggregatesTest {
         DataSource dataSource = database.pool(5);
         // snippet: rollup
         Rollup stock = Rollup.named("stock", event -> {
+            if (!event.type().equals("part.stored")) {
+                return Contribution.unchanged();
+            }
             Part part = event.payload().as(Part.class);
             return Contribution.to(part.warehouse(), part.pieces());
         });
@@ -54,6 +57,7 @@ class AggregatesTest {
                     tx,
                     List.of(
                             Append.to("part", "valve").event("part.stored", new Part("hamburg", 3)),
+                            Append.to("part", "valve").event("part.ordered", new Part("hamburg", 100)),
                             Append.to("part", "pump").event("part.stored", new Part("bremen", 9)),
                             Append.to("part", "pump").event("part.stored", new Part("hamburg", 40)))));
             Drained.await(fanout, Duration.ofSeconds(30));

@@ -10,6 +10,7 @@ import dev.fanout.Applied;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
+import dev.fanout.Filter;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.StreamSpec;
@@ -58,8 +59,9 @@ class TenantsTest {
             // snippet: tenants
             UnaryOperator<StreamSpec> byTenant =
                     s -> s.entities("order").partitions(16).partitioner(StreamSpec.Partitioner.TENANT);
+            var placements = Filter.type("order.placed");
             Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(dataSource)).stream("orders", byTenant)
-                    .child("mail", c -> c.of("orders").projection(mail))
+                    .child("mail", c -> c.of("orders").filter(placements).projection(mail))
                     .build();
 
             Appended placed = fanout.inTransaction(tx -> fanout.append(

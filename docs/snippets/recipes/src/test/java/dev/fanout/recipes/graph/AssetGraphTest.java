@@ -240,7 +240,9 @@ class AssetGraphTest extends ProjectionContract {
                 .build();
         fanout.start();
         var pump = new AssetGraph.Asset("Pump 7", List.of("tank"));
-        fanout.inTransaction(tx -> fanout.append(tx, Append.to("asset", "pump").event("asset.saved", pump)));
+        var append = Append.to("asset", "pump").event("asset.saved", pump);
+        var appended = fanout.inTransaction(tx -> fanout.append(tx, append));
+        fanout.awaitApplied("graph", appended, Duration.ofSeconds(30));
         // end
         return fanout;
     }
