@@ -3,6 +3,7 @@ package dev.fanout.internal.cluster;
 
 import dev.fanout.internal.topology.Announcements;
 import dev.fanout.spi.Leases.Node;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -53,6 +54,12 @@ final class FailureDetector {
                 .filter(entry -> entry.getKey() != self && now - entry.getValue().at >= entry.getValue().leaseNanos)
                 .map(entry -> Announcements.dead(entry.getKey(), entry.getValue().heartbeat))
                 .collect(Collectors.toSet());
+    }
+
+    /** Returns how long a node's heartbeat counter is known to have been unchanged. */
+    Duration silence(long node, long now) {
+        LastHeartbeat last = seen.get(node);
+        return Duration.ofNanos(last == null ? 0 : Math.max(0, now - last.at));
     }
 
     boolean isAlive(long node, long now) {

@@ -17,9 +17,11 @@ import dev.fanout.spi.Leases.Held;
 import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.Platform;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -122,6 +124,7 @@ public final class Reconciler implements Worker, LeaseGuard {
     private final Runnable passSoon;
     private final FailureDetector failureDetector = new FailureDetector();
     private final Map<String, RunningJob> running = new ConcurrentHashMap<>();
+    private final Set<Long> loggedSilentNodes = new HashSet<>();
     /** Set at shutdown. Also covers a worker that a pass starts after the others were stopped. */
     private volatile boolean draining;
 
@@ -285,6 +288,7 @@ public final class Reconciler implements Worker, LeaseGuard {
             }
         }
         releaseOrphans(held.values(), desired, node);
+        logLeaseWaits(alive, held.values(), node, surveyStart);
         failureDetector.longDead(surveyStart).forEach(leases::remove);
         if (++passes % PASSES_PER_SWEEP == 0) {
             this.jobs.sweep();
@@ -303,6 +307,35 @@ public final class Reconciler implements Worker, LeaseGuard {
             LOG.warn("leases lost={}: this node could not renew them in time, or other nodes took them", lost);
             lost = 0;
         }
+    }
+
+    /** Logs once for each owner of leases that has missed a heartbeat, but does not count as dead yet. */
+    private void logLeaseWaits(List<Node> alive, Collection<Held> held, long node, long now) {
+        loggedSilentNodes.removeIf(other -> !failureDetector.isAlive(other, now));
+        for (Node other : alive) {
+            Duration silence = failureDetector.silence(other.no(), now);
+            if (other.no() != node
+                    && hasMissedHeartbeat(other, silence)
+                    && held.stream().anyMatch(lease -> lease.node().equals(OptionalLong.of(other.no())))
+                    && loggedSilentNodes.add(other.no())) {
+                LOG.info(
+                        "waiting for the leases of node={}, which sends no heartbeat and may have been killed:"
+                                + " they expire in {} s, and its work then resumes",
+                        other.name(),
+                        other.leaseLength().minus(silence).plusMillis(999).toSeconds());
+            }
+        }
+    }
+
+    /**
+     * A node's heartbeat interval is not stored. It is at most a third of its lease, and probably equals this node's if
+     * the leases are equal. The 3 seconds allow for jitter in a short interval.
+     */
+    private boolean hasMissedHeartbeat(Node other, Duration silence) {
+        return silence.compareTo(other.leaseLength().dividedBy(2)) >= 0
+                || (other.leaseLength().equals(settings.leaseLength())
+                        && silence.toMillis()
+                                >= Math.max(3_000, settings.heartbeatInterval().toMillis() * 3 / 2));
     }
 
     private static Set<String> desired(Map<String, Job> jobs, List<Node> alive, long node) {
