@@ -26,7 +26,8 @@ public final class Drained {
      * @param fanout the engine; all children that it declares are checked, on whichever node they run
      * @param timeout the maximum time to wait
      * @return the final status, in which every backlog is zero
-     * @throws AssertionError if the timeout expires first; the message includes the last status
+     * @throws AssertionError if the timeout expires first; the message starts with the children that have a backlog and
+     *     their causes, and ends with the last status
      */
     public static Status await(Fanout<?> fanout, Duration timeout) {
         AtomicReference<Status> last = new AtomicReference<>(fanout.status());
@@ -41,7 +42,10 @@ public final class Drained {
                         return now.isDrained();
                     });
         } catch (ConditionTimeoutException timedOut) {
-            throw new AssertionError("not drained after " + timeout + ": " + last.get(), timedOut);
+            Status status = Objects.requireNonNull(last.get());
+            throw new AssertionError(
+                    BacklogCauses.describe(fanout, status) + "\nnot drained after " + timeout + ": " + status,
+                    timedOut);
         }
         SearchIndexes.refresh(fanout);
         return Objects.requireNonNull(last.get());

@@ -10,6 +10,8 @@ import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.append.PartitionFunction;
 import dev.fanout.internal.await.AppliedProbe;
 import dev.fanout.internal.await.RemoteWaitCoordinator;
+import dev.fanout.internal.await.TimeoutDiagnosis;
+import dev.fanout.internal.await.TimeoutDiagnosis.Cause;
 import dev.fanout.internal.await.WaiterRegistry.Wait;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.engine.NotificationRouter;
@@ -132,6 +134,8 @@ public final class AppliedAwaiter<T> {
         private volatile long nextRequest = platform.nanoTime();
         private volatile boolean expectsNotification;
         private volatile boolean flushed;
+        private volatile boolean answered;
+        private @Nullable CompletableFuture<Cause> likelyCause;
 
         PendingWait(ChildSpec<T> child, Appended appended) {
             this.child = child;
@@ -140,25 +144,56 @@ public final class AppliedAwaiter<T> {
 
         /** Registers the wait before each query, so that an event applied after the query still ends the wait. */
         Applied until(long end) {
+            long timeout = left(end);
             long queryDeadline = end + FIRST_QUERY_GRACE;
             while (true) {
                 Wait wait = notificationRouter.waiterRegistry().begin(child.name(), appended);
                 try {
                     Optional<Applied> known = query(wait, queryDeadline);
                     if (known.isEmpty() && left(end) > 0 && wait.version() == appended.version()) {
-                        platform.await(wait.done(), Math.min(pause(), left(end)));
+                        idle(wait, Math.min(pause(), left(end)), end - timeout / 4);
                         known = wait.done().getNow(Optional.empty());
                     }
                     if (known.isPresent()
                             || left(end) <= 0
                             || Thread.currentThread().isInterrupted()) {
-                        return known.orElse(Applied.TIMED_OUT);
+                        return known.orElseGet(() -> timedOut(timeout));
                     }
                 } finally {
                     notificationRouter.waiterRegistry().end(wait);
                 }
                 queryDeadline = end;
             }
+        }
+
+        /** Starts the diagnosis before the timeout, because the caller may commit or exit right after it. */
+        private void idle(Wait wait, long nanos, long diagnoseAt) {
+            long wakeAt = platform.nanoTime() + nanos;
+            if (left(diagnoseAt) < nanos && !platform.await(wait.done(), left(diagnoseAt))) {
+                diagnose();
+            }
+            platform.await(wait.done(), left(wakeAt));
+        }
+
+        /** Adds no query while the store or the pool does not answer. */
+        private void diagnose() {
+            if (answered && likelyCause == null) {
+                likelyCause = notificationRouter.timeoutDiagnosis().start(child.name(), appended, engine.isRunning());
+            }
+        }
+
+        private Applied timedOut(long timeout) {
+            if (!Thread.currentThread().isInterrupted()) {
+                TimeoutDiagnosis diagnosis = notificationRouter.timeoutDiagnosis();
+                diagnose();
+                if (likelyCause != null) {
+                    CompletableFuture<Void> unused =
+                            likelyCause.thenAccept(cause -> diagnosis.log(child.name(), cause, timeout));
+                } else if (!answered) {
+                    diagnosis.log(child.name(), Cause.NO_ANSWER, timeout);
+                }
+            }
+            return Applied.TIMED_OUT;
         }
 
         private Optional<Applied> query(Wait wait, long queryDeadline) {
@@ -210,6 +245,7 @@ public final class AppliedAwaiter<T> {
                 appliedProbe = known;
             }
             Optional<Applied> answer = known.query(layout);
+            answered = true;
             appended = new Appended(appended.entity(), List.of(known.awaited()), appended.streams(), false);
             if (answer.isEmpty()) {
                 expectsNotification =

@@ -3,6 +3,7 @@ package dev.fanout.internal.engine;
 
 import dev.fanout.internal.await.ProbeLimiter;
 import dev.fanout.internal.await.RemoteWaitCoordinator;
+import dev.fanout.internal.await.TimeoutDiagnosis;
 import dev.fanout.internal.await.WaiterRegistry;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
@@ -24,6 +25,7 @@ public final class NotificationRouter implements Wakes.Hearer, PendingChanges.Li
     private final Wakes wakes;
     private final WaiterRegistry waiterRegistry = new WaiterRegistry();
     private final RemoteWaitCoordinator remoteWaitCoordinator;
+    private final TimeoutDiagnosis timeoutDiagnosis;
     private final Platform platform;
     private final Map<String, ProbeLimiter> probeLimiters = new ConcurrentHashMap<>();
     private volatile @Nullable LocalNode<?> node;
@@ -36,6 +38,7 @@ public final class NotificationRouter implements Wakes.Hearer, PendingChanges.Li
         this.wakes = store.wakes();
         this.platform = store.platform();
         this.remoteWaitCoordinator = new RemoteWaitCoordinator(waiterRegistry, wakes, platform);
+        this.timeoutDiagnosis = new TimeoutDiagnosis(store);
     }
 
     /** Sets what to run when another node may have published records, whether or not this process runs a node. */
@@ -57,6 +60,10 @@ public final class NotificationRouter implements Wakes.Hearer, PendingChanges.Li
 
     public RemoteWaitCoordinator remoteWaitCoordinator() {
         return remoteWaitCoordinator;
+    }
+
+    public TimeoutDiagnosis timeoutDiagnosis() {
+        return timeoutDiagnosis;
     }
 
     /** Starts listening if necessary, and returns whether the LISTEN connection is up. */
