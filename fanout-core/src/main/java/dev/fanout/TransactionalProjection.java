@@ -24,7 +24,7 @@ public interface TransactionalProjection<T> {
      *
      * @param event the event, newer than every event of its entity that this projection has applied
      * @param tx the transaction, valid only during this delivery. For PostgreSQL it is a connection that rejects {@code
-     *     commit()}, {@code rollback()}, {@code setAutoCommit(..)} and {@code close()}. Savepoints are allowed, and
+     *     commit()}, {@code rollback()} and {@code setAutoCommit(..)}, and ignores {@code close()}. Savepoints are allowed, and
      *     {@code unwrap} returns the driver's connection (for COPY). Do not end the transaction with an SQL statement:
      *     that loses its work
      * @return the outcome

@@ -219,10 +219,5 @@ final class InterceptorManagedTransaction {
                 connection.rollback();
             }
         }
-
-        @Override
-        void close() {
-            // The store returns the connection to the pool.
-        }
     }
 }

@@ -56,10 +56,6 @@ class NoCommitConnectionProxy implements InvocationHandler {
         throw forbiddenCall("rollback()");
     }
 
-    void close() throws SQLException {
-        throw forbiddenCall("close()");
-    }
-
     @Override
     public final @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
         switch (method.getName()) {
@@ -72,7 +68,9 @@ class NoCommitConnectionProxy implements InvocationHandler {
                     forward(connection, method, arguments);
                 }
             }
-            case "close" -> close();
+            case "close" -> {
+                // Libraries close the connection that they were given. The store returns it to the pool.
+            }
             case "abort" -> throw forbiddenCall("abort(..)");
             case "flush" -> ((Flushable) this).flush();
             default -> {

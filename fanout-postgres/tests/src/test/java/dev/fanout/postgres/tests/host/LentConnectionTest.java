@@ -38,16 +38,13 @@ class LentConnectionTest {
         database.execute("create table copy (id text)");
         List<String> refusals = Collections.synchronizedList(new ArrayList<>());
         List<Call> calls = List.of(
-                Connection::commit,
-                Connection::rollback,
-                tx -> tx.setAutoCommit(true),
-                Connection::close,
-                tx -> tx.abort(Runnable::run));
+                Connection::commit, Connection::rollback, tx -> tx.setAutoCommit(true), tx -> tx.abort(Runnable::run));
         try (Fanout<Connection> fanout = Engines.on(database.pool(4))
                 .child(
                         "copy",
                         child -> child.of(Engines.STREAM).fromBeginning().transactional((event, tx) -> {
                             insert(tx, event.entity().id());
+                            tx.close();
                             for (Call call : calls) {
                                 try {
                                     call.on(tx);
