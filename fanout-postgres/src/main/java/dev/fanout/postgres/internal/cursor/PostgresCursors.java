@@ -413,7 +413,7 @@ public final class PostgresCursors implements Cursors<Connection> {
      */
     public void reset(Appends.Work<Connection, ?> reset) throws Exception {
         if (interceptor == null) {
-            connectionRunner.applicationTransaction("running a transaction", reset);
+            connectionRunner.resetTransaction("running a transaction", reset);
             return;
         }
         String what = "resetting a projection";

@@ -2,6 +2,7 @@
 package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.FanoutException;
+import dev.fanout.jdbc.internal.NoCloseConnectionProxy;
 import dev.fanout.spi.internal.FanoutThread;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -109,7 +110,9 @@ public final class RequiredVersion {
     }
 
     private static Connection physical(Connection connection) throws SQLException {
-        return connection.isWrapperFor(BaseConnection.class) ? connection.unwrap(BaseConnection.class) : connection;
+        return connection.isWrapperFor(BaseConnection.class)
+                ? connection.unwrap(BaseConnection.class)
+                : NoCloseConnectionProxy.target(connection);
     }
 
     private boolean require(boolean scheduled) {

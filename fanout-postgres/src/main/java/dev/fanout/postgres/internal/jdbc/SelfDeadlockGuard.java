@@ -3,6 +3,7 @@ package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.AppendRefusedException;
 import dev.fanout.EntityRef;
+import dev.fanout.jdbc.internal.NoCloseConnectionProxy;
 import dev.fanout.jdbc.internal.ThreadTransaction;
 import dev.fanout.spi.internal.FanoutThread;
 import java.lang.ref.WeakReference;
@@ -156,7 +157,8 @@ public final class SelfDeadlockGuard implements ThreadTransaction.LockCheck {
     }
 
     /** Returns the driver's connection, unless a wrapper hides it. */
-    public static Connection physical(Connection connection) {
+    public static Connection physical(Connection tx) {
+        Connection connection = NoCloseConnectionProxy.target(tx);
         try {
             return connection.isWrapperFor(BaseConnection.class) ? connection.unwrap(BaseConnection.class) : connection;
         } catch (SQLException hidden) {
