@@ -122,6 +122,8 @@
     <hibernate.version>7.4.15.Final</hibernate.version>
     <!-- 3.20 and later need Java 21 -->
     <jooq.version>3.19.39</jooq.version>
+    <jdbi.version>3.55.0</jdbi.version>
+    <mybatis.version>3.6.0</mybatis.version>
     <!-- 10 and later need Java 21 -->
     <lucene.version>9.12.3</lucene.version>
     <kafka.version>4.3.1</kafka.version>
@@ -349,6 +351,16 @@
         <groupId>org.jooq</groupId>
         <artifactId>jooq</artifactId>
         <version>${jooq.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.jdbi</groupId>
+        <artifactId>jdbi3-core</artifactId>
+        <version>${jdbi.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.mybatis</groupId>
+        <artifactId>mybatis</artifactId>
+        <version>${mybatis.version}</version>
       </dependency>
       <!-- For the examples' indexes. -->
       <dependency>
