@@ -86,7 +86,7 @@ public interface Codec {
      *       class has fewer properties than fields. If it has as many, the next rule applies to that field.
      *   <li>A field has a setter or a constructor parameter but no getter, a decoded copy lacks its value, and no
      *       computed getter shows it. If Jackson cannot decode the class, the object is refused if the field is set and
-     *       the class has no computed getter.
+     *       the class has no computed getter. With Jackson 3, this includes a field with a getter such as {@code geteMail()}.
      * </ul>
      *
      * <p>They do not check private fields without a setter, parameter or accessor, such as caches; fields of an abstract
@@ -94,7 +94,8 @@ public interface Codec {
      * {@code @JsonValue} or {@code @JsonAnyGetter}. A class that ignores all its fields is written as an empty object.
      *
      * <p>An object whose JSON is complete is accepted even if its class reads it back incompletely, such as a {@code Dog}
-     * in a property of the concrete class {@code Animal}. Correct the class and rebuild.
+     * in a property of the concrete class {@code Animal}. Correct the class and rebuild. The first value of a property whose
+     * abstract type needs {@code @JsonTypeInfo} logs a warning.
      *
      * @param value the object; may be null, which is the JSON value {@code null}
      * @return one JSON document

@@ -5,22 +5,31 @@ import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Parameter;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * How the fields of a class relate to the properties that Jackson writes for it.
  *
  * @param written the fields that have a property with default serialization
  * @param unwrittenInputs the fields without a property that callers can set or read
+ * @param lowerCaseGetters the getters such as {@code geteMail()}
  * @param hasComputed whether a property has no field of its name, so that it may carry the content of any field
  */
-record BeanShape(Class<?> type, List<Field> written, List<Field> unwrittenInputs, boolean hasComputed) {
+record BeanShape(
+        Class<?> type,
+        List<Field> written,
+        List<Field> unwrittenInputs,
+        Map<Field, Method> lowerCaseGetters,
+        boolean hasComputed) {
 
     /**
      * A property that Jackson writes.
@@ -43,9 +52,15 @@ record BeanShape(Class<?> type, List<Field> written, List<Field> unwrittenInputs
                 .filter(field -> properties.stream().anyMatch(one -> one.belongsTo(field) && !one.customized()))
                 .filter(Field::trySetAccessible)
                 .toList();
+        Map<Field, Method> getters = new HashMap<>();
+        fields.forEach(field -> PayloadClasses.lowerCaseGetter(type, field.getName())
+                .filter(Method::trySetAccessible)
+                .ifPresent(getter -> getters.put(field, getter)));
         List<Field> unwritten = PayloadClasses.unconfiguredFields(type, configured).stream()
                 .filter(field -> !type.isRecord() && properties.stream().noneMatch(one -> one.belongsTo(field)))
-                .filter(field -> holdsData(field) && field.trySetAccessible())
+                .filter(field -> Stream.of("get", "is", "set")
+                        .noneMatch(prefix -> configured.contains(prefix + field.getName())))
+                .filter(field -> holdsData(field, getters.containsKey(field)) && field.trySetAccessible())
                 .toList();
         List<Property> computed = properties.stream()
                 .filter(one -> fields.stream().noneMatch(one::belongsTo))
@@ -54,18 +69,22 @@ record BeanShape(Class<?> type, List<Field> written, List<Field> unwrittenInputs
                 type,
                 written,
                 unwritten.stream()
-                        .filter(field ->
-                                PayloadClasses.isReadable(field) || hasSetter(type, field) || hasParameter(field))
+                        .filter(field -> getters.containsKey(field)
+                                || PayloadClasses.isReadable(field)
+                                || hasSetter(type, field)
+                                || hasParameter(field))
                         .toList(),
+                getters,
                 !computed.isEmpty());
     }
 
-    /** A field of an abstract type, such as a clock or a listener, is taken for a collaborator. */
-    private static boolean holdsData(Field field) {
+    /** A field of an abstract type, such as a clock or a listener, is taken for a collaborator unless it has a getter. */
+    private static boolean holdsData(Field field, boolean hasGetter) {
         Class<?> type = field.getType();
         return Arrays.stream(field.getAnnotations())
                         .noneMatch(one -> one.annotationType().getSimpleName().equals("Transient"))
-                && (type.isPrimitive()
+                && (hasGetter
+                        || type.isPrimitive()
                         || type.isArray()
                         || type.isEnum()
                         || Collection.class.isAssignableFrom(type)
@@ -75,7 +94,8 @@ record BeanShape(Class<?> type, List<Field> written, List<Field> unwrittenInputs
 
     private static boolean hasSetter(Class<?> type, Field field) {
         String name = field.getName();
-        List<String> names = List.of(name, PayloadClasses.prefixed("set", name), PayloadClasses.prefixed("with", name));
+        List<String> names = List.of(
+                name, "set" + name, PayloadClasses.prefixed("set", name), PayloadClasses.prefixed("with", name));
         return PayloadClasses.hierarchy(type)
                 .flatMap(each -> Arrays.stream(each.getDeclaredMethods()))
                 .anyMatch(method -> method.getParameterCount() == 1

@@ -34,7 +34,8 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
     private final JsonFactory strict;
 
     private final Map<Type, Optional<String>> lostOnRead = new ConcurrentHashMap<>();
-    private final RoundTripCheck roundTrips = new RoundTripCheck(this::write, this::decode);
+    private final RoundTripCheck roundTrips =
+            new RoundTripCheck(this::write, this::decode, type -> new Jackson2DecodeCheck(mapper()).problem(type));
 
     /** Creates a codec with its own mapper and the modules found on the class path. */
     public Jackson2Codec() {

@@ -33,7 +33,8 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
 
     private final Map<Type, Optional<String>> lostOnRead = new ConcurrentHashMap<>();
     private final Set<String> reported = ConcurrentHashMap.newKeySet();
-    private final RoundTripCheck roundTrips = new RoundTripCheck(this::write, this::decode);
+    private final RoundTripCheck roundTrips =
+            new RoundTripCheck(this::write, this::decode, type -> new Jackson3DecodeCheck(mapper()).problem(type));
 
     /** Creates a codec with its own mapper and the modules found on the class path. */
     public Jackson3Codec() {

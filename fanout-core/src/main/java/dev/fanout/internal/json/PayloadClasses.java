@@ -11,6 +11,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +49,21 @@ final class PayloadClasses {
     static String leftOut(Class<?> type, List<String> fields) {
         return "Jackson would leave out the fields " + fields + " of " + type.getName() + ". Make the class a record,"
                 + " add public getters or @JsonProperty, or mark the fields with @JsonIgnore"
+                + fields.stream()
+                        .flatMap(field -> lowerCaseGetter(type, field).stream())
+                        .findFirst()
+                        .map(getter -> ". Jackson does not take " + getter.getName()
+                                + "() for a getter, so put @JsonProperty on its field")
+                        .orElse("")
                 + (hasAnnotation(type, "Metadata") ? ". In Kotlin, remove private or write @field:JsonProperty" : "");
+    }
+
+    /** Finds a getter such as {@code geteMail()}, which IDEs generate and Jackson 3 ignores. */
+    static Optional<Method> lowerCaseGetter(Class<?> type, String field) {
+        List<String> names = Character.isUpperCase(field.charAt(0)) ? List.of() : List.of("get" + field, "is" + field);
+        return Arrays.stream(type.getMethods())
+                .filter(method -> method.getParameterCount() == 0 && names.contains(method.getName()))
+                .findFirst();
     }
 
     /** Lists the fields that the application has neither annotated nor ignored. */

@@ -3,6 +3,7 @@ package dev.fanout.internal.json;
 
 import dev.fanout.CodecException;
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -28,27 +29,33 @@ final class RoundTripCheck {
 
     private final Function<Object, String> encoder;
     private final BiFunction<String, Class<?>, @Nullable Object> decoder;
+    private final TypeInfoCheck typeInfo;
     private final Map<Class<?>, BeanShape> shapes = new ConcurrentHashMap<>();
 
     /** A decoded object, with the JSON properties of the original and its own. */
     private record Copy(Object value, Map<?, ?> before, Map<?, ?> after) {}
 
-    RoundTripCheck(Function<Object, String> encoder, BiFunction<String, Class<?>, @Nullable Object> decoder) {
+    RoundTripCheck(
+            Function<Object, String> encoder,
+            BiFunction<String, Class<?>, @Nullable Object> decoder,
+            Function<Class<?>, Optional<String>> decodeProblem) {
         this.encoder = encoder;
         this.decoder = decoder;
+        this.typeInfo = new TypeInfoCheck(decodeProblem, this::decodes);
     }
 
     /** Adds a class that Jackson writes as a bean. Objects of other classes are not inspected. */
     void register(BeanShape shape) {
+        typeInfo.register(shape);
         shapes.put(shape.type(), shape);
     }
 
     /** Checks a payload and the objects in it. MUST follow encoding it, which registers its classes. */
     void check(@Nullable Object payload) {
-        visit(payload, Collections.newSetFromMap(new IdentityHashMap<>(4)));
+        visit(payload, payload, Collections.newSetFromMap(new IdentityHashMap<>(4)));
     }
 
-    private void visit(@Nullable Object value, Set<Object> visited) {
+    private void visit(@Nullable Object value, @Nullable Object payload, Set<Object> visited) {
         if (value == null) {
             return;
         }
@@ -56,22 +63,24 @@ final class RoundTripCheck {
         if (shape == null) {
             Collection<?> elements = elements(value);
             if (!elements.isEmpty() && visited.add(value)) {
-                elements.forEach(element -> visit(element, visited));
+                elements.forEach(element -> visit(element, payload, visited));
             }
             return;
         }
         if (visited.add(value)) {
             checkFields(value, shape);
+            typeInfo.check(value, payload);
             for (Field field : shape.written()) {
                 if (!field.getType().isPrimitive()) {
-                    visit(read(field, value), visited);
+                    visit(read(field, value), payload, visited);
                 }
             }
         }
     }
 
     private void checkFields(Object value, BeanShape shape) {
-        if (shape.unwrittenInputs().isEmpty()) {
+        if (shape.unwrittenInputs().isEmpty()
+                || shape.unwrittenInputs().stream().allMatch(field -> read(field, value) == null)) {
             return;
         }
         Copy copy = copy(value, shape.type());
@@ -82,12 +91,22 @@ final class RoundTripCheck {
             if (copy == null
                     ? !shape.hasComputed() && !isEmpty(content)
                     : differs(content, read(field, copy.value()))
+                            && !recomputes(shape.lowerCaseGetters().get(field), copy.value(), content)
                             && (!shape.hasComputed() || copy.before().equals(copy.after()))) {
                 lost.add(field.getName());
             }
         }
         if (!lost.isEmpty()) {
             throw refusal(PayloadClasses.leftOut(shape.type(), lost));
+        }
+    }
+
+    /** A getter may fill a cache from the stored fields. */
+    private static boolean recomputes(@Nullable Method getter, Object copy, @Nullable Object content) {
+        try {
+            return getter != null && Objects.deepEquals(content, getter.invoke(copy));
+        } catch (ReflectiveOperationException failed) {
+            return false;
         }
     }
 
@@ -107,6 +126,14 @@ final class RoundTripCheck {
         }
     }
 
+    private boolean decodes(Object value) {
+        try {
+            return decoder.apply(encoder.apply(value), value.getClass()) != null;
+        } catch (RuntimeException unreadable) {
+            return false;
+        }
+    }
+
     /** Compares only values whose {@code equals} is known to compare content. */
     private static boolean differs(@Nullable Object original, @Nullable Object copy) {
         return original instanceof Comparable ? !original.equals(copy) : !isEmpty(original) && isEmpty(copy);
@@ -121,7 +148,7 @@ final class RoundTripCheck {
     }
 
     /** Iterates only the JDK's containers: another one may load its elements lazily. */
-    private static Collection<?> elements(Object value) {
+    static Collection<?> elements(Object value) {
         if (value instanceof Object[] array) {
             return Arrays.asList(array);
         }
@@ -137,7 +164,7 @@ final class RoundTripCheck {
         return value instanceof Collection<?> collection ? collection : List.of();
     }
 
-    private static @Nullable Object read(Field field, Object owner) {
+    static @Nullable Object read(Field field, Object owner) {
         try {
             return field.get(owner);
         } catch (IllegalAccessException impossible) {

@@ -180,6 +180,42 @@ class GeneratedEventClassesTest {
         void mail(Placed order) {}
     }
 
+    /** Has the accessors that IDEs generate. */
+    static final class Subscribed {
+        public int id = 1;
+        private String eMail = "";
+
+        public String geteMail() {
+            return eMail;
+        }
+
+        public void seteMail(String eMail) {
+            this.eMail = eMail;
+        }
+    }
+
+    sealed interface Movement {}
+
+    record Charge(int cents) implements Movement {}
+
+    record Booked(Movement movement) {}
+
+    @Test
+    void a_lower_case_getter_and_a_missing_type_id_lose_nothing_silently(CapturedOutput output) {
+        Subscribed subscribed = new Subscribed();
+        subscribed.seteMail("a");
+        runner.run(context -> {
+            Codec codec = context.getBean(Codec.class);
+            if (BOOT3) {
+                assertThat(codec.encode(subscribed)).contains("eMail");
+            } else {
+                assertThatThrownBy(() -> codec.encode(subscribed)).hasMessageContaining("[eMail]");
+            }
+            assertThat(codec.encode(new Booked(new Charge(1)))).contains("cents");
+            assertThat(output).contains("Booked.movement", "@JsonTypeInfo");
+        });
+    }
+
     @Test
     void anEventWithIsPaidDecodesOrFailsTheStart(TestDatabase database) {
         runner.withConfiguration(

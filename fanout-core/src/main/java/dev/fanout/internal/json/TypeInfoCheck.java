@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.json;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.GenericArrayType;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.lang.reflect.WildcardType;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Warns of a field of an abstract type whose JSON does not name the value's class. It refuses nothing, because a sink may
+ * be the only reader. Each field is checked once, at its first value. Thread-safe.
+ */
+final class TypeInfoCheck {
+
+    private static final Logger LOG = LoggerFactory.getLogger(TypeInfoCheck.class);
+
+    private final Function<Class<?>, Optional<String>> decodeProblem;
+    private final Predicate<Object> decodes;
+
+    /** The fields of each class that have had no value yet, with the abstract classes in their types. */
+    private final Map<Class<?>, Map<Field, List<Class<?>>>> unchecked = new ConcurrentHashMap<>();
+
+    TypeInfoCheck(Function<Class<?>, Optional<String>> decodeProblem, Predicate<Object> decodes) {
+        this.decodeProblem = decodeProblem;
+        this.decodes = decodes;
+    }
+
+    void register(BeanShape shape) {
+        Map<Field, List<Class<?>>> fields = new ConcurrentHashMap<>();
+        for (Field field : shape.written()) {
+            fields.put(
+                    field, abstractClasses(field.getGenericType(), shape.type()).toList());
+        }
+        fields.values().removeIf(List::isEmpty);
+        unchecked.putIfAbsent(shape.type(), fields);
+    }
+
+    void check(Object owner, @Nullable Object payload) {
+        Map<Field, List<Class<?>>> fields = unchecked.get(owner.getClass());
+        if (fields == null || fields.isEmpty()) {
+            return;
+        }
+        fields.forEach((field, types) -> {
+            if (hasValue(RoundTripCheck.read(field, owner)) && fields.remove(field) != null) {
+                // A creator or a deserializer of an enclosing class may choose the subclass.
+                types.stream()
+                        .filter(this::lacksTypeInfo)
+                        .findFirst()
+                        .filter(type -> !decodes.test(owner) && !decodesAsBean(payload))
+                        .ifPresent(type -> LOG.warn(
+                                "{}.{} cannot be decoded, because Jackson does not store which subtype of {} it holds."
+                                        + " Put @JsonTypeInfo and @JsonSubTypes on that type, or declare a concrete class",
+                                owner.getClass().getName(),
+                                field.getName(),
+                                type.getName()));
+            }
+        });
+    }
+
+    /** A container or a generic class proves nothing, because Jackson decodes its content to maps. */
+    private boolean decodesAsBean(@Nullable Object payload) {
+        return payload != null && payload.getClass().getTypeParameters().length == 0 && decodes.test(payload);
+    }
+
+    private boolean lacksTypeInfo(Class<?> type) {
+        try {
+            return decodeProblem.apply(type).equals(Optional.of(PayloadClasses.noCreator(type)));
+        } catch (RuntimeException unknown) {
+            return false; // an application's deserializer must not fail an append
+        }
+    }
+
+    private static boolean hasValue(@Nullable Object value) {
+        return (value instanceof Collection
+                        || value instanceof Map
+                        || value instanceof Optional
+                        || value instanceof Object[])
+                ? RoundTripCheck.elements(value).stream().anyMatch(TypeInfoCheck::hasValue)
+                : value != null;
+    }
+
+    private static Stream<Class<?>> abstractClasses(Type type, Class<?> owner) {
+        if (type instanceof Class<?> plain) {
+            return plain.isArray()
+                    ? abstractClasses(plain.getComponentType(), owner)
+                    : Stream.<Class<?>>of(plain)
+                            .filter(one -> Modifier.isAbstract(one.getModifiers())
+                                    && !one.getPackageName().startsWith("java."));
+        }
+        if (type instanceof ParameterizedType generic) {
+            return Stream.concat(Stream.of(generic.getRawType()), Stream.of(generic.getActualTypeArguments()))
+                    .flatMap(part -> abstractClasses(part, owner));
+        }
+        if (type instanceof GenericArrayType array) {
+            return abstractClasses(array.getGenericComponentType(), owner);
+        }
+        if (type instanceof WildcardType wildcard) {
+            return abstractClasses(wildcard.getUpperBounds()[0], owner);
+        }
+        // The owner may bind a type variable of its superclass.
+        return owner.getGenericSuperclass() instanceof ParameterizedType parent
+                ? Stream.of(parent.getActualTypeArguments()).flatMap(part -> abstractClasses(part, Object.class))
+                : Stream.empty();
+    }
+}
