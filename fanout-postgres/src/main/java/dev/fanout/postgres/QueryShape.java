@@ -4,6 +4,7 @@ package dev.fanout.postgres;
 import static dev.fanout.FanoutException.oneLine;
 
 import dev.fanout.FanoutException;
+import dev.fanout.jdbc.internal.QueryText;
 import dev.fanout.spi.internal.engine.AuditedTable;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -79,7 +80,7 @@ record QueryShape(
             // The driver would take the question mark of a jsonb operator for a parameter. The line break ends a
             // comment.
             from = "("
-                    + TOKEN.matcher(query.sql.strip().replaceFirst(";$", ""))
+                    + TOKEN.matcher(QueryText.trim(query.sql))
                             .replaceAll(
                                     token -> token.group().equals("?") ? "??" : Matcher.quoteReplacement(token.group()))
                     + "\n)";

@@ -90,6 +90,43 @@ class SourcesTest {
     }
 
     @Test
+    void a_query_and_a_lookup_may_have_a_byte_order_mark_and_final_comments() {
+        database.execute("""
+                create table employee (id int primary key, name text, boss int);
+                insert into employee values (1, 'Ann', null), (2, 'Bob', 1);
+                """);
+        String file = "\uFEFF-- it's first;\r\n/* ; */ %s; -- why?\r\n/* it's; /* nested */ last? */\r\n";
+        Documents definition = Documents.of("employee")
+                .sweepBudget(0)
+                .query(file.formatted("select e.id, jsonb_build_array(b.name, '; --') as document"
+                        + " from employee e join employee b on b.id = e.boss"))
+                .table("employee", "id")
+                .table("employee", "id", file.formatted("select id from employee where boss = any(?)"))
+                .installTriggers();
+        try (Node node = new Node(database.pool(4), definition).settled()) {
+            database.execute("update employee set name = 'Eve' where id = 1");
+            node.applied();
+            assertThat(Node.stored(database).values()).containsExactly("[\"Eve\", \"; --\"]");
+        }
+    }
+
+    @Test
+    void the_text_that_fingerprints_hash_keeps_its_comments_and_spaces() {
+        for (String query : List.of(
+                "/* ; */ select 1 ",
+                "select 1 -- a; -- b",
+                "select 1\r\n/* /* a */ ; -- */",
+                "select '; --'",
+                "select e'a''\\'; --'",
+                "select e'a'\n'\\'; --'",
+                "select $é$; --$é$",
+                "select 1 as \"; --\"",
+                "select '\uFEFF'")) {
+            assertThat(Sql.subquery(" " + query + ";\r\n")).isEqualTo("(" + query + "\n)");
+        }
+    }
+
+    @Test
     void a_loader_follows_domain_events_without_triggers() throws Exception {
         Shop.create(database, 3);
         Documents definition = Documents.of("listing")

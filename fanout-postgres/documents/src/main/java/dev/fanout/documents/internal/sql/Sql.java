@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.sql;
 
+import dev.fanout.jdbc.internal.QueryText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -182,7 +183,7 @@ public final class Sql {
 
     /** Returns a query in parentheses, without a final semicolon. The line break ends a final comment. */
     public static String subquery(String query) {
-        return "(" + query.strip().replaceFirst(";$", "") + "\n)";
+        return "(" + QueryText.trim(query) + "\n)";
     }
 
     /** Replaces the driver's parameters with the server's: {@code $1}, {@code $2} and so on. */

@@ -39,6 +39,19 @@ class AuditQueryTest {
         database.execute("drop table if exists item");
     }
 
+    @Test
+    void a_query_may_have_a_byte_order_mark_and_final_comments() throws Exception {
+        for (String end : List.of("", "; -- it's;", ";\r\n/* a; /* b */ c */\r\n", " -- a\r; ; -- b", "/* ; */;--")) {
+            String sql = "\uFEFF-- first;\r\nselect '; --' as id, $$;'$$ as a$b$, name'\\' as c$b$" + end;
+            assertThat(all(query(sql).columns("id").source()))
+                    .extracting(AuditSource.Row::entity)
+                    .containsExactly(item("; --"));
+        }
+        assertThatThrownBy(() -> all(query("select 1 as id, '1' as document; select 2; -- two")
+                        .source()))
+                .hasStackTraceContaining("syntax error");
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             bigint       | i - 5
