@@ -91,8 +91,8 @@ public enum ProblemKind {
             hour.
             Remedy: Let it catch up, end its rebuild, or detach it."""),
     ERASURE_UNHANDLED(Rule.RUNTIME_WARNING, """
-            An annotated bean may still hold [erased](erasure.md) data, because it has no method for the tombstone.
-            Remedy: Add that `@OnEvent` method. Then rebuild, or delete the data yourself."""),
+            A child may still hold [erased](erasure.md) data, because it has no handler for the tombstone.
+            Remedy: Add one with `@OnEvent` or `on(..)`. Then rebuild, or delete the data yourself."""),
     UNUSED_STREAM(Rule.ADVICE, """
             Properties such as `fanout.streams.orders.history` have no effect, because that stream has no entity type,
             child or record. The starter names a default stream after its entity type, such as `order`.

@@ -3,7 +3,9 @@ package dev.fanout.postgres.tests.combination;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.ChildSpec;
 import dev.fanout.Event;
+import dev.fanout.EventType;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.StreamSpec;
@@ -18,7 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 
 /**
- * Two children that join entities, on a stream that is partitioned by tenant. The one with a strict order fails some
+ * Three children that join entities, on a stream that is partitioned by tenant. The one with a strict order fails some
  * events twice, live and again in a replay.
  */
 final class Joins {
@@ -26,7 +28,9 @@ final class Joins {
     private static final String JOINED = "joined";
     private static final String STRICT = "strict";
 
-    static final List<String> CHILDREN = List.of(JOINED, STRICT);
+    static final String TYPED = "typed";
+    static final List<String> WITH_GENERATIONS = List.of(JOINED, STRICT);
+    static final List<String> CHILDREN = List.of(JOINED, STRICT, TYPED);
 
     private final List<Sales> tenants = List.of(new Sales("cato"), new Sales("dune"));
     private final Map<String, Integer> attempts = new ConcurrentHashMap<>();
@@ -40,6 +44,16 @@ final class Joins {
                 c -> c.of(Sales.STREAM)
                         .transactional(new RevenueTable(dataSource, STRICT, this::failSome))
                         .strictOrder());
+        builder.child(TYPED, c -> withHandlers(c.of(Sales.STREAM), new RevenueTable(dataSource, TYPED, event -> {})));
+    }
+
+    private static ChildSpec<Connection> withHandlers(ChildSpec<Connection> child, RevenueTable table) {
+        ChildSpec.TransactionalHandler<Object, Connection> handler = (change, event, tx) -> table.apply(event, tx);
+        ChildSpec<Connection> typed = child.onReset(table::reset).on(EventType.deletionOf("buyer"), handler);
+        for (String entity : Sales.entities(StreamSpec.named(Sales.STREAM)).entityTypes()) {
+            typed = typed.on(EventType.of(entity + ".saved", Sales.Change.class), handler);
+        }
+        return typed;
     }
 
     private void failSome(Event event) {

@@ -209,10 +209,11 @@ final class Scenario implements AutoCloseable {
 
     /** Repeats an operation that has one target on the joined children, so that every seed covers them. */
     private void performOnJoins(Operation operation) {
-        String child = Joins.CHILDREN.get(joinsRandom.nextInt(Joins.CHILDREN.size()));
+        String child = Joins.WITH_GENERATIONS.get(joinsRandom.nextInt(Joins.WITH_GENERATIONS.size()));
         String result = switch (operation) {
             case REPARTITION -> repartition(Sales.STREAM, 1 + joinsRandom.nextInt(3));
-            case REBUILD_IN_PLACE -> rebuild(child, Rebuilds.Option.INCOMPLETE);
+            case REBUILD_IN_PLACE ->
+                rebuild(child, Rebuilds.Option.INCOMPLETE) + ", " + rebuild(Joins.TYPED, Rebuilds.Option.INCOMPLETE);
             case REBUILD_BESIDE -> rebuild(child, Rebuilds.Option.BESIDE, Rebuilds.Option.INCOMPLETE);
             case PAUSE -> pause(child);
             default -> "";
