@@ -158,7 +158,7 @@ public final class Append {
     }
 
     /**
-     * Adds an event.
+     * Adds an event. A {@code String} payload becomes a JSON string, so use {@link #eventJson} for JSON text.
      *
      * @param type the event type, such as {@code asset.renamed}; 1 to 127 printable characters
      * @param payload the object to encode as the payload; null for the JSON value {@code null}

@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * Declares a child: the stream that it reads, the events that it receives, and the projection, queue or stream that it
@@ -107,6 +109,7 @@ public final class ChildSpec<T> {
 
     private final String name;
     private @Nullable String stream;
+    private List<String> namedStreams = List.of();
     private @Nullable Kind kind;
     private @Nullable Projection projection;
     private @Nullable TransactionalProjection<T> transactional;
@@ -138,6 +141,7 @@ public final class ChildSpec<T> {
     private ChildSpec(ChildSpec<T> other) {
         this.name = other.name;
         this.stream = other.stream;
+        this.namedStreams = other.namedStreams;
         this.kind = other.kind;
         this.projection = other.projection;
         this.transactional = other.transactional;
@@ -176,7 +180,8 @@ public final class ChildSpec<T> {
     }
 
     /**
-     * Sets the stream that the child reads.
+     * Sets the stream that the child reads, in place of an earlier one. To join entity types, list them in one stream's
+     * {@link StreamSpec#entities}.
      *
      * @param parent a declared stream
      * @return the declaration
@@ -185,6 +190,9 @@ public final class ChildSpec<T> {
     public ChildSpec<T> of(String parent) {
         ChildSpec<T> copy = new ChildSpec<>(this);
         copy.stream = Names.check("stream", parent);
+        copy.namedStreams = Stream.concat(namedStreams.stream(), Stream.of(parent))
+                .distinct()
+                .toList();
         return copy;
     }
 
@@ -322,7 +330,19 @@ public final class ChildSpec<T> {
     }
 
     /** Checks the parts of the declaration that the engine cannot see. */
-    void check(Codec codec) {
+    void check(Codec codec, List<StreamSpec> streams) {
+        if (namedStreams.size() > 1) {
+            String types = streams.stream()
+                    .filter(named -> namedStreams.contains(named.name()))
+                    .flatMap(named -> named.entityTypes().stream())
+                    .map(type -> '"' + type + '"')
+                    .distinct()
+                    .reduce((left, right) -> left + ", " + right)
+                    .orElse("..");
+            String format = "child '{}' calls of(..) for the streams {}, but reads only '{}'. To receive the events of"
+                    + " all, read one stream with entities({})";
+            LoggerFactory.getLogger(ChildSpec.class).warn(format, name, namedStreams, stream, types);
+        }
         if (isTyped()) {
             handlers.check(name, filter, codec);
         }

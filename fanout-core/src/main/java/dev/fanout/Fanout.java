@@ -542,7 +542,7 @@ public final class Fanout<T> implements AutoCloseable {
     /** {@return the API for attaching and detaching children at run time, and for managing parked events} */
     public Children<T> children() {
         return new DefaultChildren<>(engine, child -> {
-            child.check(codec());
+            child.check(codec(), engine.engineConfig().streams());
             return child.reportingTo(() -> this);
         });
     }

@@ -258,7 +258,8 @@ public final class FanoutBuilder<T> {
      * @throws StartRefusedException if the declarations conflict with each other or with the stored ones
      */
     public Fanout<T> build() {
-        Fanout<T> fanout = new Fanout<>(delegate.build((child, config) -> child.check(config.codec())));
+        Fanout<T> fanout =
+                new Fanout<>(delegate.build((child, config) -> child.check(config.codec(), config.streams())));
         built.set(fanout);
         return fanout;
     }

@@ -14,7 +14,10 @@ final class Names {
     static String check(String what, @Nullable String name) {
         if (name == null || !valid(name)) {
             throw new IllegalArgumentException("invalid " + what + " " + Texts.quoted(name)
-                    + ": use 1 to 127 letters, digits, '.', '_', ':' or '-', and start with a letter or a digit");
+                    + ": use 1 to 127 letters, digits, '.', '_', ':' or '-', and start with a letter or a digit"
+                    + (what.equals("filter")
+                            ? ". This names a function; to select event types, pass Filter.type(..)"
+                            : ""));
         }
         return name;
     }

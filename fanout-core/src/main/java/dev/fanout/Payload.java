@@ -3,6 +3,8 @@ package dev.fanout;
 
 import java.lang.reflect.Type;
 import java.util.Objects;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Immutable and thread-safe. Two payloads are equal if their text is equal.
  */
 public final class Payload {
+
+    private static final Pattern QUOTED_JSON = Pattern.compile("\"(?: |\\\\[nrt]){0,200}[{\\[]");
 
     private final String json;
     private final Codec codec;
@@ -59,7 +63,7 @@ public final class Payload {
      * @throws CodecException if the document does not fit the class
      */
     public <P> @Nullable P as(Class<P> type) {
-        return json.equals(original) ? codec.decode(json, type) : as((Type) type);
+        return json.equals(original) ? decode(() -> codec.decode(json, type)) : as((Type) type);
     }
 
     /**
@@ -74,7 +78,22 @@ public final class Payload {
     @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
     public <P> @Nullable P as(Type type) {
         Objects.requireNonNull(type, "type");
-        return (P) (json.equals(original) ? codec.decodeGeneric(json, type) : codec.decodeUpcast(original, json, type));
+        return (P) decode(() ->
+                json.equals(original) ? codec.decodeGeneric(json, type) : codec.decodeUpcast(original, json, type));
+    }
+
+    private <P> @Nullable P decode(Supplier<@Nullable P> decoder) {
+        try {
+            return decoder.get();
+        } catch (CodecException failure) {
+            if (!QUOTED_JSON.matcher(json).lookingAt()) {
+                throw failure;
+            }
+            throw new CodecException(
+                    failure.getMessage() + ". The document is a string that holds JSON text: append such text with"
+                            + " eventJson(..) or stateJson(..), not event(..) or state(..)",
+                    failure.getCause());
+        }
     }
 
     @Override

@@ -232,7 +232,7 @@ public final class NodeCapabilities {
                     + ", which no live process has registered: queue '" + queue
                     + "' would stall for all its instances. Registered are " + known
                     + "; check the name, or first start a process that declares the queue and the function, with"
-                    + " instanceFilter(..)");
+                    + " instanceFilter(..). To select event types, pass Filter.type(..)");
         }
     }
 
