@@ -112,6 +112,7 @@ public final class Append {
      * @return the append
      * @throws IllegalArgumentException if the version is negative
      */
+    @CheckReturnValue
     public Append expecting(long version) {
         if (version < 0) {
             throw new IllegalArgumentException("expecting version " + version + ": versions start at 0 (absent)");
@@ -131,6 +132,7 @@ public final class Append {
      * @param version the row's version
      * @return the append
      */
+    @CheckReturnValue
     public Append sourceVersion(long version) {
         Draft draft = new Draft(this);
         draft.sourceVersion = OptionalLong.of(version);
@@ -143,6 +145,7 @@ public final class Append {
      * @param value the object to encode as the whole new state; null for the JSON value {@code null}
      * @return the append
      */
+    @CheckReturnValue
     public Append state(@Nullable Object value) {
         return withState(new Content(null, value));
     }
@@ -153,6 +156,7 @@ public final class Append {
      * @param json the whole new state
      * @return the append
      */
+    @CheckReturnValue
     public Append stateJson(String json) {
         return withState(new Content(Objects.requireNonNull(json, "json"), null));
     }
@@ -165,6 +169,7 @@ public final class Append {
      * @return the append
      * @throws IllegalArgumentException if the type is not a valid name
      */
+    @CheckReturnValue
     public Append event(String type, @Nullable Object payload) {
         return withEvent(type, new Content(null, payload), false);
     }
@@ -182,6 +187,7 @@ public final class Append {
      * @since 0.9.0
      */
     @SafeVarargs // With fixed arity, event(row.get("type"), ..) would be ambiguous for a generic get.
+    @CheckReturnValue
     public final <P> Append event(EventType<P> type, @Nullable P payload, P... more) {
         if (payload == null && type.payloadClass() != Void.class) {
             throw new IllegalArgumentException("the payload of '" + type + "' is null; pass a "
@@ -202,6 +208,7 @@ public final class Append {
      * @return the append
      * @throws IllegalArgumentException if the type is not a valid name
      */
+    @CheckReturnValue
     public Append eventJson(String type, String json) {
         return withEvent(type, new Content(Objects.requireNonNull(json, "json"), null), false);
     }
@@ -214,6 +221,7 @@ public final class Append {
      * @throws IllegalArgumentException if the entity's type has more than 119 characters: use {@link #deleted(String,
      *     Object)} instead
      */
+    @CheckReturnValue
     public Append deleted() {
         String type = entity.type() + ".deleted";
         if (type.length() > Names.MAX_NAME) {
@@ -232,6 +240,7 @@ public final class Append {
      * @return the append
      * @throws IllegalArgumentException if the type is not a valid name
      */
+    @CheckReturnValue
     public Append deleted(String type, @Nullable Object payload) {
         return withEvent(type, new Content(null, payload), true);
     }
@@ -244,6 +253,7 @@ public final class Append {
      * @return the append
      * @throws IllegalArgumentException if either is invalid
      */
+    @CheckReturnValue
     public Append header(String name, String value) {
         Names.checkPrintable("header name", name);
         if (!"".equals(value)) {
@@ -270,6 +280,7 @@ public final class Append {
      * @return the append
      * @throws IllegalArgumentException if the revision is out of range
      */
+    @CheckReturnValue
     public Append revision(int revision) {
         return header(Event.REVISION_HEADER, Integer.toString(Revisions.check(revision)));
     }
@@ -282,6 +293,7 @@ public final class Append {
      * @return the append
      * @throws IllegalArgumentException if the key is empty, too long, or cannot be stored
      */
+    @CheckReturnValue
     public Append key(String key) {
         Draft draft = new Draft(this);
         draft.key = Optional.of(Names.checkText("idempotency key", key, MAX_KEY));
@@ -299,6 +311,7 @@ public final class Append {
      * @param more further declared streams
      * @return the append
      */
+    @CheckReturnValue
     public Append publish(String stream, String... more) {
         Draft draft = new Draft(this);
         draft.streams.add(Names.check("stream", stream));
@@ -315,6 +328,7 @@ public final class Append {
      *
      * @return the append
      */
+    @CheckReturnValue
     public Append historyOnly() {
         Draft draft = new Draft(this);
         draft.historyOnly = true;

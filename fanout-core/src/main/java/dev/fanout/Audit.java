@@ -63,6 +63,7 @@ public final class Audit {
      * @param expected the source
      * @return the settings
      */
+    @CheckReturnValue
     public Audit source(AuditSource expected) {
         return with(copy -> copy.source = Objects.requireNonNull(expected, "source"));
     }
@@ -73,6 +74,7 @@ public final class Audit {
      * @param actual the store
      * @return the settings
      */
+    @CheckReturnValue
     public Audit store(AuditedStore actual) {
         return with(copy -> copy.store = Objects.requireNonNull(actual, "store"));
     }
@@ -84,6 +86,7 @@ public final class Audit {
      * @return the settings
      * @throws IllegalArgumentException if the number is not positive
      */
+    @CheckReturnValue
     public Audit rowsPerSecond(int rows) {
         if (rows < 1) {
             throw new IllegalArgumentException("audit: rowsPerSecond " + rows + "; use at least 1");
@@ -98,6 +101,7 @@ public final class Audit {
      * @return the settings
      * @throws IllegalArgumentException if the time is out of range
      */
+    @CheckReturnValue
     public Audit interval(Duration time) {
         return with(copy -> copy.interval = check("interval", time, Duration.ZERO));
     }
@@ -110,6 +114,7 @@ public final class Audit {
      * @return the settings
      * @throws IllegalArgumentException if the time is out of range
      */
+    @CheckReturnValue
     public Audit grace(Duration time) {
         return with(copy -> copy.grace = check("grace", time, Duration.ofMillis(1)));
     }
@@ -122,6 +127,7 @@ public final class Audit {
      * @return the settings
      * @throws IllegalArgumentException if the time is out of range
      */
+    @CheckReturnValue
     public Audit overdueAfter(Duration time) {
         return with(copy -> copy.overdueAfter = check("overdueAfter", time, Duration.ofSeconds(1)));
     }
@@ -134,6 +140,7 @@ public final class Audit {
      * @return the settings
      * @throws IllegalArgumentException if the cap is out of range
      */
+    @CheckReturnValue
     public Audit repairUpTo(int cap) {
         if (cap < 0 || cap > MAX_REPAIRS) {
             throw new IllegalArgumentException("audit: repairUpTo " + cap + "; use 0 to " + MAX_REPAIRS);
@@ -148,6 +155,7 @@ public final class Audit {
      * @param allowed whether the audit may miss those faults without a warning; the default is false
      * @return the settings
      */
+    @CheckReturnValue
     public Audit allowPartial(boolean allowed) {
         return with(copy -> copy.allowsPartial = allowed);
     }

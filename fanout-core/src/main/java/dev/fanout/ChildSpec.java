@@ -187,6 +187,7 @@ public final class ChildSpec<T> {
      * @return the declaration
      * @throws IllegalArgumentException if the name is invalid
      */
+    @CheckReturnValue
     public ChildSpec<T> of(String parent) {
         ChildSpec<T> copy = new ChildSpec<>(this);
         copy.stream = Names.check("stream", parent);
@@ -202,6 +203,7 @@ public final class ChildSpec<T> {
      * @param plain the projection
      * @return the declaration
      */
+    @CheckReturnValue
     public ChildSpec<T> projection(Projection plain) {
         ChildSpec<T> copy = withKind(Kind.PLAIN);
         copy.projection = Objects.requireNonNull(plain, "projection");
@@ -216,6 +218,7 @@ public final class ChildSpec<T> {
      * @param selfGated the projection
      * @return the declaration
      */
+    @CheckReturnValue
     public ChildSpec<T> selfGated(Projection selfGated) {
         ChildSpec<T> copy = withKind(Kind.SELF_GATED);
         copy.projection = Objects.requireNonNull(selfGated, "projection");
@@ -228,6 +231,7 @@ public final class ChildSpec<T> {
      * @param inTransaction the projection
      * @return the declaration
      */
+    @CheckReturnValue
     public ChildSpec<T> transactional(TransactionalProjection<T> inTransaction) {
         ChildSpec<T> copy = withKind(Kind.TRANSACTIONAL);
         copy.transactional = Objects.requireNonNull(inTransaction, "projection");
@@ -248,6 +252,7 @@ public final class ChildSpec<T> {
      * @throws IllegalArgumentException if the child has another target, or handlers that take a transaction
      * @since 0.9.0
      */
+    @CheckReturnValue
     public <P> ChildSpec<T> on(EventType<P> type, Handler<? super P> handler) {
         Objects.requireNonNull(handler, "handler");
         return withHandler(Kind.PLAIN, type, (payload, event, tx) -> handler.handle(payload, event));
@@ -263,6 +268,7 @@ public final class ChildSpec<T> {
      * @throws IllegalArgumentException if the child has another target, or handlers that take no transaction
      * @since 0.9.0
      */
+    @CheckReturnValue
     public <P> ChildSpec<T> on(EventType<P> type, TransactionalHandler<? super P, T> handler) {
         return withHandler(Kind.TRANSACTIONAL, type, Objects.requireNonNull(handler, "handler"));
     }
@@ -275,6 +281,7 @@ public final class ChildSpec<T> {
      * @throws IllegalArgumentException if the child has a reset, another target, or handlers that take a transaction
      * @since 0.9.0
      */
+    @CheckReturnValue
     public ChildSpec<T> onReset(Reset reset) {
         Objects.requireNonNull(reset, "reset");
         return withReset(Kind.PLAIN, tx -> reset.reset());
@@ -288,6 +295,7 @@ public final class ChildSpec<T> {
      * @throws IllegalArgumentException if the child has a reset, another target, or handlers that take no transaction
      * @since 0.9.0
      */
+    @CheckReturnValue
     public ChildSpec<T> onReset(TransactionalReset<T> reset) {
         return withReset(Kind.TRANSACTIONAL, Objects.requireNonNull(reset, "reset"));
     }
@@ -356,6 +364,7 @@ public final class ChildSpec<T> {
      * @return the declaration
      * @throws IllegalArgumentException if the name is invalid
      */
+    @CheckReturnValue
     public ChildSpec<T> stream(String child) {
         ChildSpec<T> copy = withKind(Kind.STREAM);
         copy.target = Names.check("stream", child);
@@ -368,6 +377,7 @@ public final class ChildSpec<T> {
      *
      * @return the declaration
      */
+    @CheckReturnValue
     public ChildSpec<T> queue() {
         return withKind(Kind.QUEUE);
     }
@@ -378,6 +388,7 @@ public final class ChildSpec<T> {
      *
      * @return the declaration
      */
+    @CheckReturnValue
     public ChildSpec<T> fromBeginning() {
         ChildSpec<T> copy = new ChildSpec<>(this);
         copy.fromBeginning = true;
@@ -396,6 +407,7 @@ public final class ChildSpec<T> {
      * @return the declaration
      * @throws IllegalArgumentException if the delay is negative or too long
      */
+    @CheckReturnValue
     public ChildSpec<T> delay(Duration after) {
         ChildSpec<T> copy = new ChildSpec<>(this);
         copy.delay = checkDelay(name, after);
@@ -430,6 +442,7 @@ public final class ChildSpec<T> {
      * @return the declaration
      * @throws IllegalArgumentException if the child already has a declarative filter
      */
+    @CheckReturnValue
     public ChildSpec<T> filter(Filter passing) {
         if (filter != null) {
             throw new IllegalArgumentException("child " + name + " already has the filter: " + filter
@@ -449,6 +462,7 @@ public final class ChildSpec<T> {
      * @return the declaration
      * @throws IllegalArgumentException if the name is invalid, or the child already has a filter function
      */
+    @CheckReturnValue
     public ChildSpec<T> filter(String function) {
         Names.check("filter", function);
         if (filterFunction != null) {
@@ -469,6 +483,7 @@ public final class ChildSpec<T> {
      * @return the declaration
      * @throws IllegalArgumentException if the number is out of range
      */
+    @CheckReturnValue
     public ChildSpec<T> concurrency(int calls) {
         if (calls < 1 || calls > 256) {
             throw new IllegalArgumentException("child " + name + ": concurrency " + calls + "; use 1 to 256");
@@ -485,6 +500,7 @@ public final class ChildSpec<T> {
      * @return the declaration
      * @since 0.7.0
      */
+    @CheckReturnValue
     public ChildSpec<T> transactionPerEvent() {
         ChildSpec<T> copy = new ChildSpec<>(this);
         copy.transactionPerEvent = true;
@@ -515,6 +531,7 @@ public final class ChildSpec<T> {
      * @return the declaration
      * @since 0.9.0
      */
+    @CheckReturnValue
     public ChildSpec<T> strictOrder() {
         ChildSpec<T> copy = new ChildSpec<>(this);
         copy.strictOrder = true;
@@ -538,6 +555,7 @@ public final class ChildSpec<T> {
      * @throws IllegalArgumentException if the limit is not positive
      * @since 0.7.0
      */
+    @CheckReturnValue
     public ChildSpec<T> timeout(Duration limit) {
         ChildSpec<T> copy = new ChildSpec<>(this);
         copy.timeout = Bounds.positive("timeout", limit);
@@ -561,6 +579,7 @@ public final class ChildSpec<T> {
      *
      * @return the declaration
      */
+    @CheckReturnValue
     public ChildSpec<T> latestOnly() {
         ChildSpec<T> copy = new ChildSpec<>(this);
         copy.latestOnly = true;
@@ -572,6 +591,7 @@ public final class ChildSpec<T> {
      *
      * @return the declaration
      */
+    @CheckReturnValue
     public ChildSpec<T> audit() {
         return audit(Audit.defaults());
     }
@@ -584,6 +604,7 @@ public final class ChildSpec<T> {
      * @param settings the audit's settings
      * @return the declaration
      */
+    @CheckReturnValue
     public ChildSpec<T> audit(Audit settings) {
         ChildSpec<T> copy = new ChildSpec<>(this);
         copy.audit = Objects.requireNonNull(settings, "settings");
@@ -609,6 +630,7 @@ public final class ChildSpec<T> {
      * @return the declaration
      * @throws IllegalArgumentException if an interval is out of range
      */
+    @CheckReturnValue
     public ChildSpec<T> retrySchedule(Duration... intervals) {
         ChildSpec<T> copy = new ChildSpec<>(this);
         copy.retrySchedule = Bounds.retryIntervals("child " + name, List.of(intervals));
@@ -626,6 +648,7 @@ public final class ChildSpec<T> {
      * @param inherit false to treat the child as if the process had no schedule
      * @return the declaration
      */
+    @CheckReturnValue
     public ChildSpec<T> inheritRetrySchedule(boolean inherit) {
         ChildSpec<T> copy = new ChildSpec<>(this);
         copy.inheritsRetrySchedule = inherit;
@@ -645,6 +668,7 @@ public final class ChildSpec<T> {
      * @param retry false to leave such an event parked or dead until an operator requeues it
      * @return the declaration
      */
+    @CheckReturnValue
     public ChildSpec<T> retryTransientFailures(boolean retry) {
         ChildSpec<T> copy = new ChildSpec<>(this);
         copy.retriesTransientFailures = retry;
@@ -672,6 +696,7 @@ public final class ChildSpec<T> {
      */
     @SafeVarargs
     @SuppressWarnings("varargs") // List.of copies the array
+    @CheckReturnValue
     public final ChildSpec<T> retryOn(Class<? extends Throwable>... types) {
         return withExceptions(List.of(types), noRetryOn);
     }
@@ -692,6 +717,7 @@ public final class ChildSpec<T> {
      */
     @SafeVarargs
     @SuppressWarnings("varargs") // List.of copies the array
+    @CheckReturnValue
     public final ChildSpec<T> noRetryOn(Class<? extends Throwable>... types) {
         return withExceptions(retryOn, List.of(types));
     }
@@ -723,6 +749,7 @@ public final class ChildSpec<T> {
      * @param limit the rate; by default there is no limit
      * @return the declaration
      */
+    @CheckReturnValue
     public ChildSpec<T> rate(Rate limit) {
         return withRate(RateLimits.Target.ofChild(name), limit);
     }
@@ -733,6 +760,7 @@ public final class ChildSpec<T> {
      * @param limit the rate; a new generation catches up only if it exceeds the rate of new events
      * @return the declaration
      */
+    @CheckReturnValue
     public ChildSpec<T> rebuildRate(Rate limit) {
         return withRate(RateLimits.Target.ofRebuild(name), limit);
     }
@@ -744,6 +772,7 @@ public final class ChildSpec<T> {
      * @param limit the rate of each instance; by default there is no limit
      * @return the declaration
      */
+    @CheckReturnValue
     public ChildSpec<T> instanceRate(Rate limit) {
         return withRate(RateLimits.Target.ofEachInstance(name), limit);
     }
@@ -757,6 +786,7 @@ public final class ChildSpec<T> {
      * @return the declaration
      * @throws IllegalArgumentException if the tenant or the id is invalid
      */
+    @CheckReturnValue
     public ChildSpec<T> instanceRate(String tenant, String id, Rate limit) {
         return withRate(RateLimits.Target.ofInstance(name, tenant, id), limit);
     }
@@ -785,6 +815,7 @@ public final class ChildSpec<T> {
      * @return the declaration
      * @throws IllegalArgumentException if the name is invalid or the child's own, or a former name is already set
      */
+    @CheckReturnValue
     public ChildSpec<T> renamedFrom(String formerName) {
         if (Names.check("child", formerName).equals(name)) {
             throw new IllegalArgumentException(
@@ -811,6 +842,7 @@ public final class ChildSpec<T> {
      * @param description the place in the application, such as a bean's name
      * @return the declaration
      */
+    @CheckReturnValue
     public ChildSpec<T> origin(String description) {
         ChildSpec<T> copy = new ChildSpec<>(this);
         copy.origin = Objects.requireNonNull(description, "description");

@@ -105,6 +105,7 @@ public record ConsumerSpec(
      * @return the description
      * @throws IllegalArgumentException if the number is out of range
      */
+    @CheckReturnValue
     public ConsumerSpec concurrency(int items) {
         return new ConsumerSpec(handler, items, lease, tenant, instance);
     }
@@ -116,6 +117,7 @@ public record ConsumerSpec(
      * @return the description
      * @throws IllegalArgumentException if the time is out of range
      */
+    @CheckReturnValue
     public ConsumerSpec lease(Duration time) {
         return new ConsumerSpec(handler, concurrency, time, tenant, instance);
     }
@@ -126,6 +128,7 @@ public record ConsumerSpec(
      * @param id the instance's id
      * @return the description
      */
+    @CheckReturnValue
     public ConsumerSpec instance(String id) {
         return instance(EntityRef.DEFAULT_TENANT, id);
     }
@@ -137,6 +140,7 @@ public record ConsumerSpec(
      * @param id the instance's id
      * @return the description
      */
+    @CheckReturnValue
     public ConsumerSpec instance(String ofTenant, String id) {
         return new ConsumerSpec(
                 handler,

@@ -88,6 +88,7 @@ public record Event(
      * @param number the incarnation
      * @return the event
      */
+    @CheckReturnValue
     public Event in(int number) {
         return number == incarnation
                 ? this
@@ -135,6 +136,7 @@ public record Event(
     }
 
     /** {@return a copy of this event with {@link #replayed()} set} */
+    @CheckReturnValue
     public Event asReplayed() {
         return new Event(
                 id, entity, version, type, payload, headers, occurredAt, deleted, incarnation, tenantSequence, true);

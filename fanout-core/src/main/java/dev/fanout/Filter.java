@@ -225,6 +225,7 @@ public final class Filter {
      * @return a builder that completes the condition
      * @throws IllegalArgumentException if the path is malformed
      */
+    @CheckReturnValue
     public Where where(String path) {
         return new Where(this, new Condition(path, Operator.EXISTS, List.of()).path());
     }
@@ -246,6 +247,7 @@ public final class Filter {
          * @return the filter
          * @throws IllegalArgumentException if the value is anything else
          */
+        @CheckReturnValue
         public Filter equalTo(@Nullable Object value) {
             return before.and(new Condition(path, Operator.EQUALS, List.of(Literals.of(value))));
         }
@@ -257,6 +259,7 @@ public final class Filter {
          * @return the filter
          * @throws IllegalArgumentException if there is no value, or one is anything else
          */
+        @CheckReturnValue
         public Filter in(@Nullable Object... values) {
             return before.and(new Condition(
                     path,
@@ -271,6 +274,7 @@ public final class Filter {
          *
          * @return the filter
          */
+        @CheckReturnValue
         public Filter exists() {
             return before.and(new Condition(path, Operator.EXISTS, List.of()));
         }
@@ -283,6 +287,7 @@ public final class Filter {
      * @return the filter
      * @throws IllegalArgumentException if the filter would have more than 64 conditions
      */
+    @CheckReturnValue
     public Filter and(Condition condition) {
         List<Condition> all = new ArrayList<>(conditions);
         all.add(condition);

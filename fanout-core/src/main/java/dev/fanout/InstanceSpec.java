@@ -136,6 +136,7 @@ public record InstanceSpec(
      * @param order the policy; default {@link Policy#FIFO}
      * @return the description
      */
+    @CheckReturnValue
     public InstanceSpec policy(Policy order) {
         return new InstanceSpec(tenant, id, order, inFlight, depthLimit, filter, function, config, start);
     }
@@ -148,6 +149,7 @@ public record InstanceSpec(
      * @return the description
      * @throws IllegalArgumentException if the number is out of range
      */
+    @CheckReturnValue
     public InstanceSpec inFlight(int items) {
         return new InstanceSpec(tenant, id, policy, items, depthLimit, filter, function, config, start);
     }
@@ -164,6 +166,7 @@ public record InstanceSpec(
      * @return the description
      * @throws IllegalArgumentException if the limit is less than 1
      */
+    @CheckReturnValue
     public InstanceSpec depthLimit(int items) {
         return new InstanceSpec(tenant, id, policy, inFlight, items, filter, function, config, start);
     }
@@ -175,6 +178,7 @@ public record InstanceSpec(
      * @param passing the filter; by default all of the tenant's events pass
      * @return the description
      */
+    @CheckReturnValue
     public InstanceSpec filter(Filter passing) {
         return new InstanceSpec(tenant, id, policy, inFlight, depthLimit, passing, function, config, start);
     }
@@ -188,6 +192,7 @@ public record InstanceSpec(
      * @return the description
      * @throws IllegalArgumentException if the name is invalid
      */
+    @CheckReturnValue
     public InstanceSpec filter(String registered) {
         Objects.requireNonNull(registered, "function");
         return new InstanceSpec(tenant, id, policy, inFlight, depthLimit, filter, registered, config, start);
@@ -199,6 +204,7 @@ public record InstanceSpec(
      * @param document any object that the codec can encode; null for the JSON value {@code null}
      * @return the description
      */
+    @CheckReturnValue
     public InstanceSpec config(@Nullable Object document) {
         return with(new Content(null, document));
     }
@@ -209,6 +215,7 @@ public record InstanceSpec(
      * @param json a JSON document
      * @return the description
      */
+    @CheckReturnValue
     public InstanceSpec configJson(String json) {
         return with(new Content(Objects.requireNonNull(json, "json"), null));
     }
@@ -222,6 +229,7 @@ public record InstanceSpec(
      *
      * @return the description
      */
+    @CheckReturnValue
     public InstanceSpec fromBeginning() {
         return from(new Start.Beginning());
     }
@@ -233,6 +241,7 @@ public record InstanceSpec(
      * @return the description
      * @throws IllegalArgumentException if the moment is out of range
      */
+    @CheckReturnValue
     public InstanceSpec since(Instant moment) {
         return from(new Start.Since(moment));
     }

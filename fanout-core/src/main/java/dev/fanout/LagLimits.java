@@ -43,6 +43,7 @@ public final class LagLimits {
      * @return a copy with the new value
      * @throws IllegalArgumentException if it is not positive, or over a year
      */
+    @CheckReturnValue
     public LagLimits late(Duration value) {
         return new LagLimits(Bounds.positive("late", value), stuck, retentionUsed);
     }
@@ -62,6 +63,7 @@ public final class LagLimits {
      * @return a copy with the new value
      * @throws IllegalArgumentException if it is not positive, or over a year
      */
+    @CheckReturnValue
     public LagLimits stuck(Duration value) {
         return new LagLimits(late, Bounds.positive("stuck", value), retentionUsed);
     }
@@ -81,6 +83,7 @@ public final class LagLimits {
      * @return a copy with the new value
      * @throws IllegalArgumentException if it is not above 0 and at most 1
      */
+    @CheckReturnValue
     public LagLimits retentionUsed(double share) {
         if (!(share > 0 && share <= 1)) {
             throw new IllegalArgumentException("retentionUsed must be above 0 and at most 1, but is " + share);

@@ -97,6 +97,7 @@ public final class Settings implements Cloneable {
      * @param value the new value
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings pollInterval(Duration value) {
         return with(copy -> copy.pollInterval = Bounds.positive("pollInterval", value));
     }
@@ -115,6 +116,7 @@ public final class Settings implements Cloneable {
      * @param value the new value
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings awakeFor(Duration value) {
         return with(copy -> copy.awakeFor = Bounds.positive("awakeFor", value));
     }
@@ -137,6 +139,7 @@ public final class Settings implements Cloneable {
      * @param value at most 10 seconds, or zero to let the load decide
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings relayLinger(Duration value) {
         if (Objects.requireNonNull(value, "relayLinger").isNegative() || value.compareTo(Duration.ofSeconds(10)) > 0) {
             throw new IllegalArgumentException("relayLinger " + value
@@ -156,6 +159,7 @@ public final class Settings implements Cloneable {
      * @param value the new value
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings wakeMode(WakeMode value) {
         return with(copy -> copy.wakeMode = Objects.requireNonNull(value, "wakeMode"));
     }
@@ -171,6 +175,7 @@ public final class Settings implements Cloneable {
      * @param value the new value
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings reconcileInterval(Duration value) {
         return with(copy -> copy.reconcileInterval = Bounds.positive("reconcileInterval", value));
     }
@@ -186,6 +191,7 @@ public final class Settings implements Cloneable {
      * @param value the new value
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings heartbeatInterval(Duration value) {
         return with(copy -> copy.heartbeatInterval = Bounds.positive("heartbeatInterval", value));
     }
@@ -205,6 +211,7 @@ public final class Settings implements Cloneable {
      * @param value the new value
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings leaseLength(Duration value) {
         return with(copy -> copy.leaseLength = Bounds.positive("leaseLength", value));
     }
@@ -223,6 +230,7 @@ public final class Settings implements Cloneable {
      * @param value the new value
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings slabRecords(int value) {
         return with(copy -> copy.slabRecords = Bounds.positive("slabRecords", value));
     }
@@ -241,6 +249,7 @@ public final class Settings implements Cloneable {
      * @param value the new value
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings slabBytes(int value) {
         return with(copy -> copy.slabBytes = Bounds.positive("slabBytes", value));
     }
@@ -259,6 +268,7 @@ public final class Settings implements Cloneable {
      * @param value the new value
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings linger(Duration value) {
         return with(copy -> copy.linger = value);
     }
@@ -281,6 +291,7 @@ public final class Settings implements Cloneable {
      * @param value the new value; may be zero
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings checkpointInterval(Duration value) {
         return with(copy -> copy.checkpointInterval = value);
     }
@@ -298,6 +309,7 @@ public final class Settings implements Cloneable {
      * @param value the new value
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings retryBackoff(Duration value) {
         return with(copy -> copy.retryBackoff = Bounds.positive("retryBackoff", value));
     }
@@ -313,6 +325,7 @@ public final class Settings implements Cloneable {
      * @param value the new value
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings retryBackoffCap(Duration value) {
         return with(copy -> copy.retryBackoffCap = Bounds.positive("retryBackoffCap", value));
     }
@@ -332,6 +345,7 @@ public final class Settings implements Cloneable {
      * @param value the new value
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings payloadBytes(int value) {
         return with(copy -> copy.payloadBytes = Bounds.positive("payloadBytes", value));
     }
@@ -352,6 +366,7 @@ public final class Settings implements Cloneable {
      * @param value the new value
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings batchBytes(long value) {
         return with(copy -> copy.batchBytes = Bounds.positive("batchBytes", value));
     }
@@ -371,6 +386,7 @@ public final class Settings implements Cloneable {
      * @param value the new value
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings handlerTimeout(Duration value) {
         return with(copy -> copy.handlerTimeout = Bounds.positive("handlerTimeout", value));
     }
@@ -393,6 +409,7 @@ public final class Settings implements Cloneable {
      * @return a copy with the new value
      * @since 0.9.0
      */
+    @CheckReturnValue
     public Settings poolLimiter(boolean value) {
         return with(copy -> copy.poolLimiter = value);
     }
@@ -411,6 +428,7 @@ public final class Settings implements Cloneable {
      * @param value the new value
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings attempts(int value) {
         return with(copy -> copy.attempts = Bounds.positive("attempts", value));
     }
@@ -430,6 +448,7 @@ public final class Settings implements Cloneable {
      * @param value the new value
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings undecidedFor(Duration value) {
         return with(copy -> copy.undecidedFor = Bounds.positive("undecidedFor", value));
     }
@@ -446,6 +465,7 @@ public final class Settings implements Cloneable {
      * @param intervals each from 1 ms to 365 days; the last one repeats
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings retrySchedule(List<Duration> intervals) {
         return with(copy -> copy.retrySchedule = Bounds.retryIntervals("retrySchedule", intervals));
     }
@@ -464,6 +484,7 @@ public final class Settings implements Cloneable {
      * @param value false to turn the retries off for every child
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings retryTransientFailures(boolean value) {
         return with(copy -> copy.retryTransientFailures = value);
     }
@@ -482,6 +503,7 @@ public final class Settings implements Cloneable {
      * @param value the new value
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings streamRetention(Duration value) {
         return with(copy -> copy.streamRetention = Bounds.positive("streamRetention", value));
     }
@@ -502,6 +524,7 @@ public final class Settings implements Cloneable {
      * @param value the new value
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings retentionFloor(Duration value) {
         return with(copy -> copy.retentionFloor = Bounds.positive("retentionFloor", value));
     }
@@ -525,6 +548,7 @@ public final class Settings implements Cloneable {
      *     checked when the engine is built
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings historyRetention(Duration value) {
         if (Objects.requireNonNull(value, "historyRetention").isNegative()
                 || value.compareTo(StreamSpec.LONGEST_RETENTION) > 0) {
@@ -554,6 +578,7 @@ public final class Settings implements Cloneable {
      * @param value the new value
      * @return a copy with the new value
      */
+    @CheckReturnValue
     public Settings memoryBytes(long value) {
         return with(copy -> copy.memoryBytes = Bounds.positive("memoryBytes", value));
     }

@@ -156,6 +156,7 @@ public record StreamSpec(
      * @return the declaration
      * @throws IllegalArgumentException if a type is invalid
      */
+    @CheckReturnValue
     public StreamSpec entities(String... types) {
         Set<String> all = new LinkedHashSet<>(entityTypes);
         for (String type : Objects.requireNonNull(types, "types")) {
@@ -172,6 +173,7 @@ public record StreamSpec(
      * @return the declaration
      * @throws IllegalArgumentException if the number is out of range
      */
+    @CheckReturnValue
     public StreamSpec partitions(int count) {
         return new StreamSpec(name, entityTypes, count, partitioner, lane, retention, history);
     }
@@ -182,6 +184,7 @@ public record StreamSpec(
      * @param how by entity (the default) or by tenant
      * @return the declaration
      */
+    @CheckReturnValue
     public StreamSpec partitioner(Partitioner how) {
         return new StreamSpec(name, entityTypes, partitions, how, lane, retention, history);
     }
@@ -195,6 +198,7 @@ public record StreamSpec(
      * @return the declaration
      * @throws IllegalArgumentException if the number is out of range
      */
+    @CheckReturnValue
     public StreamSpec lane(int number) {
         return new StreamSpec(name, entityTypes, partitions, partitioner, number, retention, history);
     }
@@ -210,6 +214,7 @@ public record StreamSpec(
      * @return the declaration
      * @throws IllegalArgumentException if the retention is not positive or exceeds {@link #LONGEST_RETENTION}
      */
+    @CheckReturnValue
     public StreamSpec retention(Duration time) {
         return new StreamSpec(
                 name, entityTypes, partitions, partitioner, lane, Objects.requireNonNull(time, "retention"), history);
@@ -223,6 +228,7 @@ public record StreamSpec(
      *     engine is built
      * @return the declaration
      */
+    @CheckReturnValue
     public StreamSpec history(HistoryPolicy policy) {
         return new StreamSpec(
                 name, entityTypes, partitions, partitioner, lane, retention, Objects.requireNonNull(policy, "policy"));

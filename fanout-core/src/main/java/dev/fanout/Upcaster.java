@@ -127,6 +127,7 @@ public final class Upcaster {
      * @return the upcaster
      * @throws IllegalArgumentException if the type or revision is invalid, or the type is the old one
      */
+    @CheckReturnValue
     public Upcaster renameTo(String newType, int newRevision) {
         if (type.equals(newType)) {
             throw new IllegalArgumentException(

@@ -17,6 +17,7 @@ class AppendTest {
     private static final Append APPEND = Append.to("asset", "1");
 
     @Test
+    @SuppressWarnings("CheckReturnValue") // the test checks the original
     void every_method_returns_a_new_value_and_leaves_the_old_one_as_it_was() {
         Append first = APPEND.event("made", null).header("trace", "t").publish("a");
 
@@ -46,6 +47,7 @@ class AppendTest {
     @ParameterizedTest
     @NullSource
     @ValueSource(strings = {"", " ", "-a", "a b", "a/b", "ä", "a\0", "a'b"})
+    @SuppressWarnings("CheckReturnValue") // the calls throw
     void an_invalid_name_is_refused_with_the_rule(String name) {
         for (Runnable use : new Runnable[] {
             () -> APPEND.publish(name),
@@ -61,6 +63,7 @@ class AppendTest {
     @ParameterizedTest
     @NullSource
     @ValueSource(strings = {"", "a\0", "a\nb", "a\u0085", "a\u2028", "a\u202E", "\uD83D"})
+    @SuppressWarnings("CheckReturnValue") // the calls throw
     void an_unprintable_type_tenant_or_header_name_is_refused_in_one_line(String name) {
         for (Runnable use : new Runnable[] {
             () -> Append.to(name, "1"),

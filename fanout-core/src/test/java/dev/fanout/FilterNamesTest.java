@@ -54,6 +54,7 @@ class FilterNamesTest {
     }
 
     @Test
+    @SuppressWarnings("CheckReturnValue") // the calls throw
     void huge_arguments_give_short_messages_of_one_line() {
         String huge = "x\n".repeat(100_000);
         for (Runnable use : List.<Runnable>of(

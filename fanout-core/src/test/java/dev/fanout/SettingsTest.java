@@ -51,6 +51,7 @@ class SettingsTest {
     }
 
     @Test
+    @SuppressWarnings("CheckReturnValue") // the calls throw
     void nothing_may_be_zero_but_the_linger_and_the_checkpoint_interval() {
         Settings defaults = Settings.defaults();
 
@@ -74,6 +75,7 @@ class SettingsTest {
     }
 
     @Test
+    @SuppressWarnings("CheckReturnValue") // the calls throw
     void no_duration_is_longer_than_nanoseconds_can_count() {
         Settings defaults = Settings.defaults();
         for (Duration endless : List.of(ChronoUnit.FOREVER.getDuration(), Duration.ofDays(200_000))) {
