@@ -12,6 +12,7 @@ import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.sql.Statement;
 import org.jspecify.annotations.Nullable;
+import org.postgresql.PGStatement;
 import org.postgresql.core.BaseConnection;
 import org.postgresql.core.TransactionState;
 
@@ -26,7 +27,6 @@ public final class NoCloseConnectionProxy implements InvocationHandler {
 
     private final Connection connection;
     private final boolean isReset;
-    private @Nullable Statement lastStatement;
     private boolean autoCommitPending;
     private boolean rolledBack;
     private boolean closedAfterRollback;
@@ -40,9 +40,8 @@ public final class NoCloseConnectionProxy implements InvocationHandler {
     public static <R> R run(Connection connection, boolean isReset, Appends.Work<Connection, R> work) throws Exception {
         NoCloseConnectionProxy handler = new NoCloseConnectionProxy(connection, isReset);
         // Without a pool, applications can cast the connection to the driver's interfaces.
-        Class<?>[] type = {connection instanceof BaseConnection ? BaseConnection.class : Connection.class};
-        R result = work.in(
-                (Connection) Proxy.newProxyInstance(NoCloseConnectionProxy.class.getClassLoader(), type, handler));
+        Class<?> type = connection instanceof BaseConnection ? BaseConnection.class : Connection.class;
+        R result = work.in((Connection) newProxy(handler, type));
         handler.requireUsable();
         return result;
     }
@@ -60,38 +59,54 @@ public final class NoCloseConnectionProxy implements InvocationHandler {
         String name = method.getName();
         // Other threads call isClosed(), so it must not count as a use.
         if (method.getDeclaringClass() == Object.class || name.equals("isClosed")) {
-            return name.equals("equals") ? proxy == arguments[0] : forward(method, arguments);
+            return name.equals("equals") ? proxy == arguments[0] : forward(connection, method, arguments);
         }
         if (name.equals("close")) {
             autoCommitPending = false;
             closedAfterRollback = rolledBack;
             return null;
         }
-        requireUsable();
-        // An open statement can run without another call of the connection, so it needs the new mode at once.
-        if (name.equals("setAutoCommit")
-                && (Boolean) arguments[0]
-                && (lastStatement == null || lastStatement.isClosed())) {
+        if (name.equals("setAutoCommit") && (Boolean) arguments[0]) {
             autoCommitPending = true;
             return null;
         }
+        beforeUse();
+        if (name.equals("rollback") && method.getParameterCount() == 0) {
+            beforeRollback();
+        }
+        Object result = forward(connection, method, arguments);
+        return result instanceof Statement statement ? wrap(statement, method.getReturnType(), proxy) : result;
+    }
+
+    private Object wrap(Statement statement, Class<?> type, Object owner) {
+        InvocationHandler handler = (proxy, method, arguments) -> {
+            if (method.getName().startsWith("execute")) {
+                beforeUse();
+            }
+            return switch (method.getName()) {
+                case "getConnection" -> owner;
+                case "equals" -> proxy == arguments[0];
+                default -> forward(statement, method, arguments);
+            };
+        };
+        return statement instanceof PGStatement ? newProxy(handler, type, PGStatement.class) : newProxy(handler, type);
+    }
+
+    private void beforeUse() throws SQLException {
+        requireUsable();
         if (autoCommitPending) {
             autoCommitPending = false;
             connection.setAutoCommit(true);
         }
-        if (name.equals("rollback") && method.getParameterCount() == 0) {
-            beforeRollback();
-        }
-        return forward(method, arguments);
     }
 
-    private @Nullable Object forward(Method method, Object[] arguments) throws Throwable {
+    private static Object newProxy(InvocationHandler handler, Class<?>... interfaces) {
+        return Proxy.newProxyInstance(NoCloseConnectionProxy.class.getClassLoader(), interfaces, handler);
+    }
+
+    private static Object forward(Object target, Method method, Object[] arguments) throws Throwable {
         try {
-            Object result = method.invoke(connection, arguments);
-            if (result instanceof Statement statement) {
-                lastStatement = statement;
-            }
-            return result;
+            return method.invoke(target, arguments);
         } catch (InvocationTargetException e) {
             throw e.getCause();
         }
