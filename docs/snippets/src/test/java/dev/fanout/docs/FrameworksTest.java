@@ -9,7 +9,6 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Append;
 import dev.fanout.Appended;
 import dev.fanout.Applied;
-import dev.fanout.Baseline;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
@@ -23,9 +22,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.Consumer;
-import org.apache.ibatis.annotations.Select;
 import org.apache.ibatis.annotations.Update;
 import org.apache.ibatis.mapping.Environment;
 import org.apache.ibatis.session.Configuration;
@@ -43,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.postgresql.PGConnection;
+import org.postgresql.jdbc.PgConnection;
 
 /** Appends in the transactions of JDBI and MyBatis, and uses both libraries in fanout's transactions. */
 @FanoutTest
@@ -63,9 +60,6 @@ class FrameworksTest {
     interface Orders {
         @Update("${sql}")
         void write(String sql);
-
-        @Select("select count(*) from orders")
-        long count();
     }
 
     private final Append placed = Append.to("order", "1").event("order.placed", 1);
@@ -183,44 +177,14 @@ class FrameworksTest {
     }
 
     @Test
-    void closing_a_handle_or_a_session_does_not_end_inTransaction() throws Exception {
-        fanout.inTransaction(tx -> {
-            write(Library.JDBI, tx, INSERT);
-            write(Library.JDBI_TRANSACTION, tx, INSERT);
-            write(Library.MYBATIS_MANAGED, tx, INSERT);
-            assertThat(countWithMyBatis(tx)).isEqualTo(3);
-            Appended appended = fanout.append(tx, placed);
-            assertThat(rows()).isZero();
-            return appended;
-        });
-        assertStored(true, 3);
-    }
-
-    @Test
     void inTransaction_fails_if_a_session_rolls_back_as_it_closes() throws Exception {
         assertThatThrownBy(() -> fanout.inTransaction(tx -> {
                     Appended appended = fanout.append(tx, placed);
                     write(Library.MYBATIS, tx, INSERT);
                     return appended;
                 }))
-                .hasMessageContaining("ManagedTransactionFactory");
-        assertThatThrownBy(() -> fanout.inTransaction(tx -> {
-                    write(Library.MYBATIS, tx, INSERT);
-                    return fanout.append(tx, placed);
-                }))
-                .hasMessageContaining("ManagedTransactionFactory");
+                .hasStackTraceContaining("closed");
         assertStored(false, 0);
-    }
-
-    @Test
-    void a_baseline_reads_through_both_libraries() throws Exception {
-        Baseline<Connection> baseline = (tx, after, limit) -> {
-            write(Library.JDBI, tx, "lock table orders");
-            assertThat(countWithMyBatis(tx)).isZero();
-            return after == null ? List.of(new Baseline.Row("1", placed)) : List.of();
-        };
-        fanout.rebuilds().importBaseline("orders", baseline, progress -> {});
-        assertStored(true, 0);
     }
 
     @Test
@@ -229,6 +193,8 @@ class FrameworksTest {
             try (Statement statement = tx.createStatement()) {
                 assertThat(catchThrowable(() -> statement.execute("truncate missing")))
                         .isInstanceOf(SQLException.class);
+                tx.rollback();
+                statement.execute("select from orders");
                 tx.rollback();
                 statement.execute(INSERT);
                 tx.commit();
@@ -247,12 +213,14 @@ class FrameworksTest {
     }
 
     @Test
-    void inTransaction_keeps_an_explicit_rollback_and_the_interface_of_the_driver() throws Exception {
+    void inTransaction_keeps_an_explicit_rollback_and_the_class_of_the_driver() throws Exception {
         try (Fanout<Connection> unpooled =
                 Fanout.builder(PostgresStore.of(database.dataSource())).build()) {
             unpooled.inTransaction(tx -> {
-                assertThat(tx).isInstanceOf(PGConnection.class);
-                write(Library.JDBI, tx, INSERT);
+                assertThat(tx).isInstanceOf(PgConnection.class);
+                try (Statement statement = tx.createStatement()) {
+                    statement.execute(INSERT);
+                }
                 tx.rollback();
                 return true;
             });
@@ -274,12 +242,6 @@ class FrameworksTest {
             try (SqlSession session = factory.openSession(tx)) {
                 session.getMapper(Orders.class).write(sql);
             }
-        }
-    }
-
-    private long countWithMyBatis(Connection tx) {
-        try (SqlSession session = sessions.openSession(tx)) {
-            return session.getMapper(Orders.class).count();
         }
     }
 

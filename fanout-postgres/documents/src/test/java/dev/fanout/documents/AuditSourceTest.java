@@ -74,20 +74,6 @@ class AuditSourceTest {
         assertThat(all(source)).hasSize(19).contains(new AuditSource.Row(EntityRef.of("line", "4"), "{\"n\":\"4\"}"));
     }
 
-    @Test
-    void a_loader_may_close_its_connection_as_mybatis_does() throws Exception {
-        AuditSource source = Documents.of("line")
-                .loader("select n as id from line", (ids, tx) -> {
-                    tx.setAutoCommit(true);
-                    tx.close();
-                    assertThat(tx.getAutoCommit()).isFalse();
-                    return ids.stream().collect(Collectors.toMap(id -> id, id -> Map.of("n", id)));
-                })
-                .auditSource(database.dataSource());
-
-        assertThat(all(source)).hasSize(20).contains(new AuditSource.Row(EntityRef.of("line", "4"), "{\"n\":\"4\"}"));
-    }
-
     private static List<AuditSource.Row> all(AuditSource source) throws Exception {
         List<AuditSource.Row> rows = new ArrayList<>();
         String position = null;

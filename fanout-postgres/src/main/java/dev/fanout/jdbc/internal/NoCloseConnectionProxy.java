@@ -8,6 +8,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.sql.Statement;
@@ -17,8 +18,8 @@ import org.postgresql.core.BaseConnection;
 import org.postgresql.core.TransactionState;
 
 /**
- * Keeps a transaction open when application work closes its connection, as JDBI and MyBatis do. Unlike a delivery, the
- * work may end the transaction explicitly.
+ * Keeps a transaction open when a projection's reset closes its connection, as JDBI and MyBatis do. Unlike a delivery, the
+ * reset may end the transaction explicitly.
  *
  * <p>MyBatis calls {@code setAutoCommit(true)} before it closes, which would commit. That call therefore takes effect at
  * the next use of the connection, and {@code close()} cancels it. After a write, MyBatis also rolls back first.
@@ -26,19 +27,17 @@ import org.postgresql.core.TransactionState;
 public final class NoCloseConnectionProxy implements InvocationHandler {
 
     private final Connection connection;
-    private final boolean isReset;
     private boolean autoCommitPending;
     private boolean rolledBack;
     private boolean closedAfterRollback;
 
-    private NoCloseConnectionProxy(Connection connection, boolean isReset) {
+    private NoCloseConnectionProxy(Connection connection) {
         this.connection = connection;
-        this.isReset = isReset;
     }
 
-    /** Runs the work on a proxy. A projection's reset may roll back only a transaction that has failed or is empty. */
-    public static <R> R run(Connection connection, boolean isReset, Appends.Work<Connection, R> work) throws Exception {
-        NoCloseConnectionProxy handler = new NoCloseConnectionProxy(connection, isReset);
+    /** Runs a reset on a proxy. It may roll back only a transaction that has failed or has written nothing. */
+    public static <R> R run(Connection connection, Appends.Work<Connection, R> work) throws Exception {
+        NoCloseConnectionProxy handler = new NoCloseConnectionProxy(connection);
         // Without a pool, applications can cast the connection to the driver's interfaces.
         Class<?> type = connection instanceof BaseConnection ? BaseConnection.class : Connection.class;
         R result = work.in((Connection) newProxy(handler, type));
@@ -113,18 +112,25 @@ public final class NoCloseConnectionProxy implements InvocationHandler {
     }
 
     private void beforeRollback() throws SQLException {
-        if (isReset
-                && connection.isWrapperFor(BaseConnection.class)
-                && connection.unwrap(BaseConnection.class).getTransactionState() == TransactionState.OPEN) {
+        if (connection.isWrapperFor(BaseConnection.class)
+                && connection.unwrap(BaseConnection.class).getTransactionState() == TransactionState.OPEN
+                && hasWritten()) {
             throw new SQLFeatureNotSupportedException("rollback() within a transactional projection's reset would keep"
                     + " the old rows: throw to roll it back, or use a savepoint");
         }
         rolledBack = true;
     }
 
+    private boolean hasWritten() throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery(OutsideTransactionConnectionSource.HAS_WRITTEN)) {
+            return row.next() && row.getBoolean(1);
+        }
+    }
+
     private void requireUsable() {
         if (closedAfterRollback) {
-            throw new FanoutException("the work rolled back its transaction and closed the connection, as a MyBatis"
+            throw new FanoutException("the reset rolled back its transaction and closed the connection, as a MyBatis"
                     + " session does after a write: give MyBatis a ManagedTransactionFactory, or throw to roll back");
         }
     }

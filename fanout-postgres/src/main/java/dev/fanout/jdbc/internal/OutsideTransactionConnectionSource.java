@@ -36,7 +36,7 @@ public final class OutsideTransactionConnectionSource {
 
     private static final Logger LOG = LoggerFactory.getLogger(OutsideTransactionConnectionSource.class);
 
-    private static final String HAS_WRITTEN = statement("jdbc/has-written");
+    static final String HAS_WRITTEN = statement("jdbc/has-written");
 
     private final DataSource pool;
 

@@ -4,6 +4,7 @@ package dev.fanout.postgres.internal.cursor;
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import dev.fanout.HandlerTimeoutException;
+import dev.fanout.jdbc.internal.NoCloseConnectionProxy;
 import dev.fanout.postgres.DeliveryInterceptor;
 import dev.fanout.postgres.SqlFailedException;
 import dev.fanout.postgres.internal.jdbc.BackendCancel;
@@ -413,7 +414,8 @@ public final class PostgresCursors implements Cursors<Connection> {
      */
     public void reset(Appends.Work<Connection, ?> reset) throws Exception {
         if (interceptor == null) {
-            connectionRunner.resetTransaction("running a transaction", reset);
+            connectionRunner.applicationTransaction(
+                    "running a transaction", tx -> NoCloseConnectionProxy.run(tx, reset));
             return;
         }
         String what = "resetting a projection";

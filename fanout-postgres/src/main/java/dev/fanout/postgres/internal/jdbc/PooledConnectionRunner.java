@@ -2,7 +2,6 @@
 package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.FanoutException;
-import dev.fanout.jdbc.internal.NoCloseConnectionProxy;
 import dev.fanout.jdbc.internal.OutsideTransactionConnectionSource;
 import dev.fanout.jdbc.internal.ThreadTransaction;
 import dev.fanout.spi.Appends;
@@ -220,15 +219,6 @@ public final class PooledConnectionRunner {
      * unchanged, even an {@link SQLException}. Only failures to borrow or commit are translated.
      */
     public <R> R applicationTransaction(String what, Appends.Work<Connection, R> work) throws Exception {
-        return commitWork(what, tx -> NoCloseConnectionProxy.run(tx, false, work));
-    }
-
-    /** Like {@link #applicationTransaction}, for a projection's reset, which must not roll back its deletions. */
-    public void resetTransaction(String what, Appends.Work<Connection, ?> reset) throws Exception {
-        commitWork(what, tx -> NoCloseConnectionProxy.run(tx, true, reset));
-    }
-
-    private <R> R commitWork(String what, Appends.Work<Connection, R> work) throws Exception {
         recheckCopy();
         try {
             return this.<R, RuntimeException>sharedTransaction(

@@ -7,7 +7,6 @@ import dev.fanout.documents.internal.definition.LoaderCall;
 import dev.fanout.documents.internal.sql.DriverModes;
 import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
-import dev.fanout.jdbc.internal.NoCloseConnectionProxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
@@ -55,8 +54,7 @@ public final class Transactions {
         }
         Definition checked = definition.copy();
         checked.loader = (ids, tx) -> {
-            Map<String, ?> documents = LoaderCall.run(
-                    definition.name, () -> NoCloseConnectionProxy.run(tx, false, lent -> loader.load(ids, lent)));
+            Map<String, ?> documents = LoaderCall.run(definition.name, () -> loader.load(ids, tx));
             checkLoaderTables(tx, RowPolicies.QUICK);
             return documents;
         };
