@@ -86,7 +86,8 @@ public interface Codec {
      *       class has fewer properties than fields. If it has as many, the next rule applies to that field.
      *   <li>A field has a setter or a constructor parameter but no getter, a decoded copy lacks its value, and no
      *       computed getter shows it. If Jackson cannot decode the class, the object is refused if the field is set and
-     *       the class has no computed getter. With Jackson 3, this includes a field with a getter such as {@code geteMail()}.
+     *       the class has no computed getter. With Jackson 3, this includes a field with a getter such as {@code geteMail()};
+     *       if that field may be a cache or a collaborator, the codec only warns.
      * </ul>
      *
      * <p>They do not check private fields without a setter, parameter or accessor, such as caches; fields of an abstract

@@ -21,7 +21,8 @@ import java.util.stream.Stream;
  *
  * @param written the fields that have a property with default serialization
  * @param unwrittenInputs the fields without a property that callers can set or read
- * @param lowerCaseGetters the getters such as {@code geteMail()}
+ * @param lowerCaseGetters the getters such as {@code geteMail()} of the fields without a property
+ * @param possiblyDerived the fields that have such a getter, but no setter or parameter
  * @param hasComputed whether a property has no field of its name, so that it may carry the content of any field
  */
 record BeanShape(
@@ -29,6 +30,7 @@ record BeanShape(
         List<Field> written,
         List<Field> unwrittenInputs,
         Map<Field, Method> lowerCaseGetters,
+        List<Field> possiblyDerived,
         boolean hasComputed) {
 
     /**
@@ -52,16 +54,16 @@ record BeanShape(
                 .filter(field -> properties.stream().anyMatch(one -> one.belongsTo(field) && !one.customized()))
                 .filter(Field::trySetAccessible)
                 .toList();
-        Map<Field, Method> getters = new HashMap<>();
-        fields.forEach(field -> PayloadClasses.lowerCaseGetter(type, field.getName())
-                .filter(Method::trySetAccessible)
-                .ifPresent(getter -> getters.put(field, getter)));
         List<Field> unwritten = PayloadClasses.unconfiguredFields(type, configured).stream()
                 .filter(field -> !type.isRecord() && properties.stream().noneMatch(one -> one.belongsTo(field)))
                 .filter(field -> Stream.of("get", "is", "set")
                         .noneMatch(prefix -> configured.contains(prefix + field.getName())))
-                .filter(field -> holdsData(field, getters.containsKey(field)) && field.trySetAccessible())
+                .filter(field -> !isTransient(field) && field.trySetAccessible())
                 .toList();
+        Map<Field, Method> getters = new HashMap<>();
+        unwritten.forEach(field -> PayloadClasses.lowerCaseGetter(type, field.getName())
+                .filter(Method::trySetAccessible)
+                .ifPresent(getter -> getters.put(field, getter)));
         List<Property> computed = properties.stream()
                 .filter(one -> fields.stream().noneMatch(one::belongsTo))
                 .toList();
@@ -69,27 +71,43 @@ record BeanShape(
                 type,
                 written,
                 unwritten.stream()
-                        .filter(field -> getters.containsKey(field)
-                                || PayloadClasses.isReadable(field)
-                                || hasSetter(type, field)
-                                || hasParameter(field))
+                        .filter(field -> holdsData(field, getters.containsKey(field)))
+                        .filter(field -> isInput(type, field) || (getters.containsKey(field) && isAssignable(field)))
                         .toList(),
                 getters,
+                getters.keySet().stream().filter(field -> !isInput(type, field)).toList(),
                 !computed.isEmpty());
     }
 
-    /** A field of an abstract type, such as a clock or a listener, is taken for a collaborator unless it has a getter. */
+    private static boolean isInput(Class<?> type, Field field) {
+        return PayloadClasses.isReadable(field) || hasSetter(type, field) || hasParameter(field);
+    }
+
+    /** A final field that no constructor takes is probably computed, unless it is a container that callers fill. */
+    private static boolean isAssignable(Field field) {
+        Class<?> type = field.getType();
+        return !Modifier.isFinal(field.getModifiers())
+                || Collection.class.isAssignableFrom(type)
+                || Map.class.isAssignableFrom(type)
+                || Arrays.stream(field.getDeclaringClass().getDeclaredConstructors())
+                        .anyMatch(one -> List.of(one.getParameterTypes()).contains(type));
+    }
+
+    private static boolean isTransient(Field field) {
+        return Arrays.stream(field.getAnnotations())
+                .anyMatch(one -> one.annotationType().getSimpleName().equals("Transient"));
+    }
+
+    /** A field of an abstract type, such as a clock or a listener, is taken for a collaborator. */
     private static boolean holdsData(Field field, boolean hasGetter) {
         Class<?> type = field.getType();
-        return Arrays.stream(field.getAnnotations())
-                        .noneMatch(one -> one.annotationType().getSimpleName().equals("Transient"))
-                && (hasGetter
-                        || type.isPrimitive()
-                        || type.isArray()
-                        || type.isEnum()
-                        || Collection.class.isAssignableFrom(type)
-                        || Map.class.isAssignableFrom(type)
-                        || !Modifier.isAbstract(type.getModifiers()));
+        return (hasGetter && (type == Number.class || type == CharSequence.class))
+                || type.isPrimitive()
+                || type.isArray()
+                || type.isEnum()
+                || Collection.class.isAssignableFrom(type)
+                || Map.class.isAssignableFrom(type)
+                || !Modifier.isAbstract(type.getModifiers());
     }
 
     private static boolean hasSetter(Class<?> type, Field field) {

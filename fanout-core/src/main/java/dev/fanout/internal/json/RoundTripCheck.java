@@ -18,6 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * Refuses a payload whose values show a loss that its classes only suggest. A class cannot tell a cache from content, so
@@ -31,6 +32,7 @@ final class RoundTripCheck {
     private final BiFunction<String, Class<?>, @Nullable Object> decoder;
     private final TypeInfoCheck typeInfo;
     private final Map<Class<?>, BeanShape> shapes = new ConcurrentHashMap<>();
+    private final Set<Field> reported = ConcurrentHashMap.newKeySet();
 
     /** A decoded object, with the JSON properties of the original and its own. */
     private record Copy(Object value, Map<?, ?> before, Map<?, ?> after) {}
@@ -69,6 +71,7 @@ final class RoundTripCheck {
         }
         if (visited.add(value)) {
             checkFields(value, shape);
+            warnOfIgnoredGetters(value, shape);
             typeInfo.check(value, payload);
             for (Field field : shape.written()) {
                 if (!field.getType().isPrimitive()) {
@@ -89,9 +92,11 @@ final class RoundTripCheck {
             Object content = read(field, value);
             // A computed property does not carry the field if the copy lacks the content and has the same JSON.
             if (copy == null
-                    ? !shape.hasComputed() && !isEmpty(content)
+                    ? !shape.hasComputed()
+                            && !isEmpty(content)
+                            && !shape.possiblyDerived().contains(field)
                     : differs(content, read(field, copy.value()))
-                            && !recomputes(shape.lowerCaseGetters().get(field), copy.value(), content)
+                            && !recomputes(shape, field, copy.value(), content)
                             && (!shape.hasComputed() || copy.before().equals(copy.after()))) {
                 lost.add(field.getName());
             }
@@ -101,10 +106,25 @@ final class RoundTripCheck {
         }
     }
 
-    /** A getter may fill a cache from the stored fields. */
-    private static boolean recomputes(@Nullable Method getter, Object copy, @Nullable Object content) {
+    /** Warns once of each field that was not refused, because it may be a cache or a collaborator. */
+    private void warnOfIgnoredGetters(Object value, BeanShape shape) {
+        shape.lowerCaseGetters().forEach((field, getter) -> {
+            if (read(field, value) != null && reported.add(field)) {
+                String format = "{}.{} is not stored, because Jackson does not take {}() for a getter. Put"
+                        + " @JsonProperty on the field to store it, or @JsonIgnore to leave it out";
+                LoggerFactory.getLogger(RoundTripCheck.class)
+                        .warn(format, shape.type().getName(), field.getName(), getter.getName());
+            }
+        });
+    }
+
+    /** A getter may fill a cache from the stored fields, also with an object that has no {@code equals}. */
+    private static boolean recomputes(BeanShape shape, Field field, Object copy, @Nullable Object content) {
+        Method getter = shape.lowerCaseGetters().get(field);
+        boolean mayFill = shape.possiblyDerived().contains(field) && isEmpty(read(field, copy));
         try {
-            return getter != null && Objects.deepEquals(content, getter.invoke(copy));
+            return getter != null
+                    && (Objects.deepEquals(content, getter.invoke(copy)) || (mayFill && !isEmpty(read(field, copy))));
         } catch (ReflectiveOperationException failed) {
             return false;
         }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.json;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
+import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
 import java.lang.reflect.GenericArrayType;
 import java.lang.reflect.Modifier;
@@ -59,7 +61,7 @@ final class TypeInfoCheck {
                 types.stream()
                         .filter(this::lacksTypeInfo)
                         .findFirst()
-                        .filter(type -> !decodes.test(owner) && !decodesAsBean(payload))
+                        .filter(type -> !isDecodable(owner) && !decodesAsBean(payload))
                         .ifPresent(type -> LOG.warn(
                                 "{}.{} cannot be decoded, because Jackson does not store which subtype of {} it holds."
                                         + " Put @JsonTypeInfo and @JsonSubTypes on that type, or declare a concrete class",
@@ -72,14 +74,27 @@ final class TypeInfoCheck {
 
     /** A container or a generic class proves nothing, because Jackson decodes its content to maps. */
     private boolean decodesAsBean(@Nullable Object payload) {
-        return payload != null && payload.getClass().getTypeParameters().length == 0 && decodes.test(payload);
+        return payload != null && payload.getClass().getTypeParameters().length == 0 && isDecodable(payload);
     }
 
     private boolean lacksTypeInfo(Class<?> type) {
+        return problem(type).equals(Optional.of(PayloadClasses.noCreator(type)));
+    }
+
+    /** Decodes only if the class leaves the answer open, because a constructor may have side effects. */
+    private boolean isDecodable(Object value) {
+        Class<?> type = value.getClass();
+        boolean mayDelegate = Stream.<Executable>concat(
+                        Stream.of(type.getDeclaredConstructors()), Stream.of(type.getDeclaredMethods()))
+                .anyMatch(one -> one.isAnnotationPresent(JsonCreator.class));
+        return (mayDelegate || problem(type).isEmpty()) && decodes.test(value);
+    }
+
+    private Optional<String> problem(Class<?> type) {
         try {
-            return decodeProblem.apply(type).equals(Optional.of(PayloadClasses.noCreator(type)));
+            return decodeProblem.apply(type);
         } catch (RuntimeException unknown) {
-            return false; // an application's deserializer must not fail an append
+            return Optional.empty(); // an application's deserializer must not fail an append
         }
     }
 

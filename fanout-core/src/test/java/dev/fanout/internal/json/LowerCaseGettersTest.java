@@ -7,8 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.fanout.Codec;
+import java.time.Clock;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -110,6 +113,71 @@ class LowerCaseGettersTest {
             assertThat(codec.encode(filled(new Annotated()))).contains("secret");
             assertThat(codec.encode(filled(new Renamed()))).contains("secret");
         }
+    }
+
+    static class Derived {
+        public final String id;
+        private final String eTag;
+
+        private Derived(String prefix, int number) {
+            id = prefix + number;
+            eTag = "v" + id;
+        }
+
+        public String geteTag() {
+            return eTag;
+        }
+    }
+
+    static class Rule {
+        public String regex = "a";
+        private @Nullable Pattern mPattern;
+        private @Nullable Clock mClock;
+
+        public Pattern getmPattern() {
+            if (mPattern == null) {
+                mPattern = Pattern.compile(regex);
+            }
+            return mPattern;
+        }
+
+        public @Nullable Clock getmClock() {
+            return mClock;
+        }
+
+        public void setmClock(Clock mClock) {
+            this.mClock = mClock;
+        }
+    }
+
+    static class Numbered {
+        static final AtomicInteger CREATED = new AtomicInteger();
+        public int number = CREATED.incrementAndGet();
+        private final String eTag = "v" + number;
+
+        public String geteTag() {
+            return eTag;
+        }
+    }
+
+    @Test
+    void aFieldThatMayBeNoContentWarnsOnce() {
+        Rule rule = new Rule();
+        rule.setmClock(Clock.systemUTC());
+        assertThat(rule.getmPattern()).isNotNull();
+        Numbered numbered = new Numbered();
+        List<Object> payloads = List.of(new Derived("a", 1), rule, numbered, filled(new Renamed()));
+        assertThat(TypeInfoCheckTest.log(jackson3, payloads))
+                .contains("Derived.eTag", "Rule.mPattern", "Rule.mClock", "Numbered.eTag", "Renamed.eMail");
+        assertThat(TypeInfoCheckTest.log(jackson3, payloads)).isEmpty();
+        assertThat(Numbered.CREATED).hasValue(numbered.number);
+    }
+
+    @Test
+    void aStoredOrIgnoredFieldDoesNotWarn() {
+        assertThat(TypeInfoCheckTest.log(jackson2, filled(new Contact()))).isEmpty();
+        assertThat(TypeInfoCheckTest.log(jackson3, filled(new Ignored()), filled(new Annotated())))
+                .isEmpty();
     }
 
     private static Contact filled(Contact contact) {

@@ -14,6 +14,7 @@ import java.io.PrintStream;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -110,7 +111,21 @@ class TypeInfoCheckTest {
                 .isEmpty();
     }
 
-    private static String log(Codec codec, Object... payloads) {
+    static class Numbered {
+        static final AtomicInteger CREATED = new AtomicInteger();
+        public int number = CREATED.incrementAndGet();
+        public Movement movement = CHARGE;
+    }
+
+    @ParameterizedTest
+    @MethodSource("codecs")
+    void callsNoConstructor(Codec codec) {
+        Numbered payload = new Numbered();
+        assertThat(log(codec, payload)).contains("Numbered.movement");
+        assertThat(Numbered.CREATED).hasValue(payload.number);
+    }
+
+    static String log(Codec codec, Object... payloads) {
         PrintStream original = System.err;
         ByteArrayOutputStream log = new ByteArrayOutputStream();
         System.setErr(new PrintStream(log, true, UTF_8));
@@ -125,7 +140,7 @@ class TypeInfoCheckTest {
                 "\n",
                 log.toString(UTF_8)
                         .lines()
-                        .filter(line -> line.contains("TypeInfoCheckTest"))
+                        .filter(line -> line.contains("Test$"))
                         .toList());
     }
 }
