@@ -8,9 +8,8 @@ import java.util.regex.Pattern;
 public final class QueryText {
 
     /** Matches a string, a quoted name, a line comment, the start of a block comment, a word or another character. */
-    private static final Pattern TOKEN = Pattern.compile(
-            "(?s)[eE]'(?:[^'\\\\]++|\\\\.|'\\s*+')*+'|'[^']*+'|\"[^\"]*+\"|(\\$[\\w\\P{ASCII}]*+\\$).*?\\1"
-                    + "|--[^\\r\\n]*+|/\\*|[\\w$\\P{ASCII}]++|\\S");
+    private static final Pattern TOKEN = Pattern.compile("(?s)[eE]'(?:[^'\\\\]++|\\\\.|'(?:\\s|--[^\\r\\n]*+)*+')*+'"
+            + "|'[^']*+'|\"[^\"]*+\"|(\\$[\\w\\P{ASCII}]*+\\$).*?\\1" + "|--[^\\r\\n]*+|/\\*|[\\w$\\P{ASCII}]++|\\S");
 
     private static final Pattern COMMENT_DELIMITER = Pattern.compile("/\\*|\\*/");
 
