@@ -5,7 +5,6 @@ import dev.fanout.Append;
 import dev.fanout.Event;
 import dev.fanout.EventType;
 import dev.fanout.Fanout;
-import dev.fanout.Filter;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.postgres.PostgresStore;
@@ -38,7 +37,9 @@ public final class ReadmeExample {
         class Confirmations implements Projection {
             @Override
             public Outcome apply(Event event) {
-                mailer.send(Placed.TYPE.decode(event).email());
+                if (Placed.TYPE.matches(event)) {
+                    mailer.send(Placed.TYPE.decode(event).email());
+                }
                 return Outcome.applied();
             }
         }
@@ -47,7 +48,7 @@ public final class ReadmeExample {
         // snippet: readme-append
         var builder = Fanout.builder(PostgresStore.of(dataSource));
         builder.stream("orders", s -> s.entities("order"));
-        builder.child("mail", c -> c.of("orders").filter(Filter.of(Placed.TYPE)).projection(new Confirmations()));
+        builder.child("mail", c -> c.of("orders").projection(new Confirmations()));
 
         try (var fanout = builder.build();
                 Connection tx = dataSource.getConnection();
