@@ -90,6 +90,7 @@ class FullWindowTest extends VirtualScene {
 
     @ParameterizedTest
     @ValueSource(ints = {20, 1_000})
+    @Tag("slow")
     void healthy_events_between_two_runs_of_failing_ones_are_found(int run) {
         Fanout<MemoryTransaction> fanout = node(1);
         append(fanout, ids("dead-a", run, run));

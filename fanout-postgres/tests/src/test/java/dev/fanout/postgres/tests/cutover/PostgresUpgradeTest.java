@@ -102,6 +102,7 @@ class PostgresUpgradeTest {
     }
 
     @Test
+    @Tag("slow")
     void the_steps_for_logical_replication_lose_nothing() throws Exception {
         source.execute("create sequence \"Invoice\"; select setval('\"Invoice\"', 41)");
         ManualSteps steps = replicate();

@@ -77,6 +77,7 @@ class HostsTest {
     }
 
     @Test
+    @Tag("slow")
     void the_applications_liquibase_runs_alone() throws Exception {
         deliver("boot3", "starter-liquibase");
 
@@ -91,6 +92,7 @@ class HostsTest {
     }
 
     @Test
+    @Tag("slow")
     void boot_4_keeps_its_jackson_2_converter_and_its_pool() throws Exception {
         assertThat(deliver("boot4", "library-jackson2"))
                 .contains("pool=org.apache.tomcat.jdbc.pool.DataSource", "MappingJackson2HttpMessageConverter")
