@@ -833,8 +833,6 @@
                     japicmp takes a new annotation element for an abstract method, although it has a default. Exclude
                     each as package.Annotation#element() until the baseline has it.
                   -->
-                  <exclude>dev.fanout.spring.boot.FanoutHandler#strictOrder()</exclude>
-                  <exclude>dev.fanout.spring.boot.FanoutProjection#strictOrder()</exclude>
                 </excludes>
                 <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
                 <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
