@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Compares the schema of each release with the current one. Additions pass. */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class ReleasedSchemaTest {
 
     private static final String VIEW_COLUMNS = """
@@ -43,7 +44,8 @@ class ReleasedSchemaTest {
         "shipping, 38",
         "orders, 39",
         "payments, 40",
-        "support, 42"
+        "support, 42",
+        "pricing, 45"
     })
     void views_functions_and_migrations_are_unchanged_after_an_upgrade_and_in_a_new_database(
             String dump, int version, PostgresServer server) throws Exception {

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SupportUpgradeTest {
 
     /** Makes this an upgrade in place. Otherwise fanout detects a restore. */
-    private static final String ADOPT_DATABASE = """
+    static final String ADOPT_DATABASE = """
             update fanout.incarnation
                set (system, timeline) = (select system, timeline from fanout.timeline()),
                    database_oid = default, database_name = default, table_oid = default, written_by = default""";
