@@ -119,7 +119,8 @@ class RebuildingTest {
                 .child("names", c -> c.of("assets").projection(names))
                 .settings(Settings.defaults()
                         .reconcileInterval(Duration.ofMillis(100))
-                        .heartbeatInterval(Duration.ofMillis(300)))
+                        .heartbeatInterval(Duration.ofMillis(300))
+                        .leaseLength(Duration.ofSeconds(3)))
                 .build();
         fanout.start();
         return fanout;
