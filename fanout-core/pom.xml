@@ -20,9 +20,6 @@
     <maven.install.skip>false</maven.install.skip>
     <maven.deploy.skip>false</maven.deploy.skip>
     <automatic.module.name>dev.fanout.core</automatic.module.name>
-    <!-- .ci/run sets this in all but one of its long builds, so that these tests run once. -->
-    <core.skipTests>false</core.skipTests>
-    <skipTests>${core.skipTests}</skipTests>
   </properties>
 
   <dependencies>

@@ -91,6 +91,11 @@
       <!-- RunnableJarIT needs the jar, so it runs after packaging, in the long profile. -->
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <systemPropertyVariables>
+            <fanout.jar>${project.build.directory}/fanout.jar</fanout.jar>
+          </systemPropertyVariables>
+        </configuration>
         <executions>
           <execution>
             <id>runnable-jar</id>
@@ -102,9 +107,6 @@
               <includes>
                 <include>**/*IT.java</include>
               </includes>
-              <systemPropertyVariables>
-                <fanout.jar>${project.build.directory}/fanout.jar</fanout.jar>
-              </systemPropertyVariables>
             </configuration>
           </execution>
         </executions>

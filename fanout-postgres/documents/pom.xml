@@ -17,9 +17,6 @@
     <maven.install.skip>false</maven.install.skip>
     <maven.deploy.skip>false</maven.deploy.skip>
     <automatic.module.name>dev.fanout.documents</automatic.module.name>
-    <!-- .ci/run sets this in all but one of its long builds, so that these tests run once. -->
-    <documents.skipTests>false</documents.skipTests>
-    <skipTests>${documents.skipTests}</skipTests>
     <!-- The tests mostly wait. -->
     <forkCount>3</forkCount>
     <!-- Starts the longest classes early, so that the forks end together. -->

@@ -317,32 +317,12 @@
   </build>
 
   <profiles>
-    <!-- The long tests that CI's default stages run on Boot 3.5 and Java 17. The others run on Boot 4 and Java 25. -->
     <profile>
-      <id>starter-subset</id>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <includes>
-                <!-- Boot 4 skips all or most of these. -->
-                <include>**/DeliveryKillTest.java</include>
-                <include>**/HostFlywayTest.java</include>
-                <!-- Timeouts and shutdowns -->
-                <include>**/*Timeout*Test.java</include>
-                <include>**/*Shutdown*Test.java</include>
-                <include>**/FanoutLifecycleTest.java</include>
-                <include>**/HandlerAttributesTest.java</include>
-                <include>**/RollingRestartTest.java</include>
-                <!-- fanout reads non-public fields of Hibernate and HikariCP, whose major versions differ on Boot 4. -->
-                <include>**/*Flush*Test.java</include>
-                <include>**/SharedPoolTest.java</include>
-              </includes>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
+      <id>long</id>
+      <properties>
+        <!-- The long tests mostly wait. -->
+        <forkCount>3</forkCount>
+      </properties>
     </profile>
   </profiles>
 </project>

@@ -17,9 +17,6 @@
     <maven.install.skip>false</maven.install.skip>
     <maven.deploy.skip>false</maven.deploy.skip>
     <automatic.module.name>dev.fanout.opensearch</automatic.module.name>
-    <!-- .ci/run sets this in all but one of its long builds, so that these tests run once. -->
-    <opensearch.skipTests>false</opensearch.skipTests>
-    <skipTests>${opensearch.skipTests}</skipTests>
     <opensearch-java.version>3.9.0</opensearch-java.version>
     <elasticsearch.version>8.19.21</elasticsearch.version>
   </properties>

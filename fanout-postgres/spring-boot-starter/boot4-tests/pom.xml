@@ -22,12 +22,11 @@
     <spring-modulith.version>2.1.1</spring-modulith.version>
     <junit.version>6.1.3</junit.version>
     <enforcer.skip>true</enforcer.skip>
+    <!-- The tests mostly wait. -->
+    <forkCount>3</forkCount>
     <!-- This module is built in the long profile only, and runs the starter's default and long tests there. -->
     <groups></groups>
     <excludedGroups></excludedGroups>
-    <!-- .ci/run sets boot4.skipTests, to run these tests only in its stages long-starter and spring-boot-4. -->
-    <skipTests>false</skipTests>
-    <boot4.skipTests>${skipTests}</boot4.skipTests>
   </properties>
 
   <dependencyManagement>
@@ -213,12 +212,10 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <skipTests>${boot4.skipTests}</skipTests>
           <excludes>
             <!-- Surefire's default, which this list replaces. -->
             <exclude>**/*$*</exclude>
-            <!-- These campaigns test the engine. Other tests cover transactions and shutdown on Boot 4. -->
-            <exclude>**/DeliveryKillTest.java</exclude>
+            <!-- This campaign tests the engine. Other tests cover transactions and shutdown on Boot 4. -->
             <exclude>**/ReplicatedApplicationTest.java</exclude>
           </excludes>
         </configuration>

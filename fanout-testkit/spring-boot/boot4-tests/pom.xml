@@ -23,9 +23,6 @@
     <flyway.version>12.11.0</flyway.version>
     <junit.version>6.1.3</junit.version>
     <enforcer.skip>true</enforcer.skip>
-    <!-- .ci/run sets boot4.skipTests, to run these tests only in its stage spring-boot-4. -->
-    <skipTests>false</skipTests>
-    <boot4.skipTests>${skipTests}</boot4.skipTests>
   </properties>
 
   <dependencyManagement>
@@ -112,12 +109,6 @@
             </configuration>
           </execution>
         </executions>
-      </plugin>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <skipTests>${boot4.skipTests}</skipTests>
-        </configuration>
       </plugin>
     </plugins>
   </build>

@@ -67,7 +67,6 @@ class AdviceTest {
     }
 
     @Test
-    @Tag("slow")
     void a_filtered_child_and_a_query_that_reads_the_clock_fail_no_probe() {
         database.execute("create table product (id text primary key, since timestamptz default now())");
         DocumentStream documents = Documents.of("product")

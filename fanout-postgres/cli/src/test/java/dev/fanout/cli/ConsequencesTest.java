@@ -38,7 +38,6 @@ import org.postgresql.ds.PGSimpleDataSource;
 /** The status, the doctor and the console show one problem per cause, with the same consequences and severities. */
 @FanoutTest
 @Tag("long")
-@Tag("slow")
 class ConsequencesTest {
 
     private final List<Fanout<Connection>> opened = new ArrayList<>();

@@ -53,7 +53,6 @@ import tools.jackson.databind.JsonNode;
  */
 @FanoutTest
 @Tag("long")
-@Tag("slow")
 class PlantedFaultsTest {
 
     private static final Duration REMEDY_LIMIT = Duration.ofSeconds(30);

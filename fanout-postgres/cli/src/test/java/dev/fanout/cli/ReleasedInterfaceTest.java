@@ -35,6 +35,7 @@ import tools.jackson.databind.json.JsonMapper;
  */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 @Timeout(240)
 class ReleasedInterfaceTest {
 

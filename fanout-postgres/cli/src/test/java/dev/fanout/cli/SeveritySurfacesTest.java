@@ -40,7 +40,6 @@ import tools.jackson.databind.JsonNode;
 /** A problem has the same severity in the inspector, status, doctor, console, meters and alert rules. */
 @FanoutTest
 @Tag("long")
-@Tag("slow")
 class SeveritySurfacesTest {
 
     @TempDir

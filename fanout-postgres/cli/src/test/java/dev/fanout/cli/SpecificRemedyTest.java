@@ -45,7 +45,6 @@ class SpecificRemedyTest {
     }
 
     @Test
-    @Tag("slow")
     void a_slow_handler_is_told_its_concurrency() throws Exception {
         try (var node = build()) {
             List<Append> backlog = IntStream.range(0, 2_000)

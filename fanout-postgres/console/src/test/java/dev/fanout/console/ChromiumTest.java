@@ -39,7 +39,6 @@ import org.openqa.selenium.remote.RemoteWebDriver;
 
 /** Follows an operator from the overview to the fix, in the installed Chromium with a viewport of 400 px. */
 @Tag("long")
-@Tag("slow")
 @FanoutTest
 class ChromiumTest {
 

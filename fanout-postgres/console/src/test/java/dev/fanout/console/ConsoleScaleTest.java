@@ -22,7 +22,6 @@ import org.slf4j.LoggerFactory;
 
 @Tag("long")
 @FanoutTest
-@Tag("slow")
 class ConsoleScaleTest {
 
     private static final int CHILDREN = 100;

@@ -161,7 +161,6 @@ class MigrationsTest {
     }
 
     @Test
-    @Tag("slow")
     void each_migration_causes_at_most_one_refresh_after_a_restart() {
         DataSource pool = database.pool(4);
         new Node(pool, ITEMS).settled().close();

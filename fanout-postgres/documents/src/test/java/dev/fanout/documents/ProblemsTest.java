@@ -19,7 +19,6 @@ import org.junit.jupiter.api.Test;
 /** Breaks a running definition. These tests take long because a node checks it only every five seconds. */
 @FanoutTest
 @Tag("long")
-@Tag("slow")
 class ProblemsTest {
 
     private final TestDatabase database;

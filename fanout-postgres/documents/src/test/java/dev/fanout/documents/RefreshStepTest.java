@@ -86,7 +86,6 @@ class RefreshStepTest {
     }
 
     @Test
-    @Tag("slow")
     void the_pages_before_a_failing_one_commit(TestDatabase database) throws Exception {
         database.execute("""
                 create or replace function step(id int) returns text language plpgsql stable as $$

@@ -147,7 +147,6 @@ class RemediesTest {
 
     @ParameterizedTest
     @CsvSource({"4, 40, 4", "295, 40, 4", "1, 1, 1", "4, 4, 1", "4, 40, 1", "295, 20000, 295"})
-    @Tag("slow")
     void a_tree_causes_a_warning_only_without_an_index(int categories, int products, int used) throws Exception {
         database.execute("""
                 truncate category, product;

@@ -31,7 +31,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Runs documents with a restricted role, which {@code $app} stands for. */
 @FanoutTest
 @Tag("long")
-@Tag("slow")
 class RowSecurityTest {
 
     private static final String QUERY = "select id, to_jsonb(name) as document from item";

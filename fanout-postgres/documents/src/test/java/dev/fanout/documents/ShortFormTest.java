@@ -16,7 +16,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Runs definitions whose tables and lookups are derived. */
 @FanoutTest
 @Tag("long")
-@Tag("slow")
 class ShortFormTest {
 
     private static final Documents PRODUCTS =

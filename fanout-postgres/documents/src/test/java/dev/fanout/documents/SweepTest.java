@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Test;
 /** The sweep repairs and reports what no recorded change explains, and nothing else. */
 @FanoutTest
 @Tag("long")
-@Tag("slow")
 class SweepTest {
 
     private static final String QUERY = "select id, to_jsonb(100 / n) as document from item";

@@ -72,7 +72,6 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /** Checks which connection a sink from properties uses, and which properties fail the start. */
 @Tag("long")
-@Tag("slow")
 @FanoutTest
 @ExtendWith(OutputCaptureExtension.class)
 class SinkPropertiesTest {

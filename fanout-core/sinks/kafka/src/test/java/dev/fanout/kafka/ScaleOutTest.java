@@ -28,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
  * files. A producer, a consumer and the broker receive SIGKILL in turn while both shards append.
  */
 @Tag("long")
-@Tag("slow")
 @FanoutTest
 class ScaleOutTest {
 

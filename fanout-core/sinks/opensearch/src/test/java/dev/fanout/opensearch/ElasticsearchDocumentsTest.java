@@ -38,7 +38,6 @@ import org.opensearch.client.opensearch.OpenSearchClient;
 /** Delivers documents with vectors from PostgreSQL to Elasticsearch, with the manual's client and privileges. */
 @Tag("long")
 @FanoutTest
-@Tag("slow")
 class ElasticsearchDocumentsTest {
 
     private static final Duration LIMIT = Duration.ofMinutes(3);

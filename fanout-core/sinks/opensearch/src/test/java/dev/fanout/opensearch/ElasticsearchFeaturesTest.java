@@ -129,7 +129,6 @@ class ElasticsearchFeaturesTest {
     /** The node accepts requests of 2 MiB, and has 1 MiB of memory for writes. */
     @ParameterizedTest
     @ValueSource(ints = {1_500_000, 3_000_000, 6_000_000})
-    @Tag("slow")
     void an_oversized_document_always_parks_alone(int bytes) throws Exception {
         OpenSearchSink sink = server.sink(name).build();
         Event large = named(PUMP, 1, "x".repeat(bytes));

@@ -4,7 +4,6 @@ package dev.fanout.opensearch;
 import org.junit.jupiter.api.Tag;
 
 @Tag("long")
-@Tag("slow")
 class ElasticsearchStartingShardsTest extends OpenSearchStartingShardsTest {
 
     @Override

@@ -47,7 +47,6 @@ import org.opensearch.client.opensearch.OpenSearchClient;
 /** Audits the sink in an engine on PostgreSQL, while writes run. */
 @Tag("long")
 @FanoutTest
-@Tag("slow")
 class OpenSearchAuditTest {
 
     private static final String CHILD = "asset-search";

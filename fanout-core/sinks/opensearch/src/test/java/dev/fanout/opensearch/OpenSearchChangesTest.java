@@ -103,7 +103,6 @@ class OpenSearchChangesTest {
     }
 
     @Test
-    @Tag("slow")
     void every_search_without_fields_answers_as_on_a_plain_index() throws Exception {
         String mapping = """
                 {"properties": {"name": {"type": "text"}, "sku": {"type": "keyword"}, "size": {"type": "long"},

@@ -26,7 +26,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Custom ids, routing and existing indexes. The projection contract runs on an existing index. */
 @Tag("long")
-@Tag("slow")
 class OpenSearchCustomKeysTest extends ProjectionContract {
 
     private static final EntityRef PUMP = EntityRef.of("asset", "pump");

@@ -74,7 +74,6 @@ class OpenSearchEngineTest {
     }
 
     @Test
-    @Tag("slow")
     void the_manuals_example_indexes_and_erases() throws Exception {
         fanout = OpenSearchSnippets.plain(server.client(), pool);
         engines.add(fanout);
@@ -87,7 +86,6 @@ class OpenSearchEngineTest {
     }
 
     @Test
-    @Tag("slow")
     void an_existing_index_is_erased_from_verified_and_rebuilt_only_in_place() throws Exception {
         server.put("/" + name + "/_doc/foreign", 1, "{\"name\": \"kept\"}");
         OpenSearchSink sink = start(OpenSearchSink.builder(server.client(), name)
@@ -144,7 +142,6 @@ class OpenSearchEngineTest {
     }
 
     @Test
-    @Tag("slow")
     void a_mapping_error_parks_its_entity_alone_and_later_events_wait_for_the_requeue() throws Exception {
         start(server.sink(name));
         deliver(
@@ -167,7 +164,6 @@ class OpenSearchEngineTest {
     }
 
     @Test
-    @Tag("slow")
     void rebuilds_switch_the_alias_and_discard_stale_versions() throws Exception {
         OpenSearchSink sink = start(server.sink(name));
         deliver(rename(PUMP, "pump"), rename(VALVE, "valve").deleted());
@@ -195,7 +191,6 @@ class OpenSearchEngineTest {
     }
 
     @Test
-    @Tag("slow")
     void a_drill_passes_on_a_correct_index_and_finds_a_changed_document() throws Exception {
         OpenSearchSink sink = start(server.sink(name));
         deliver(rename(PUMP, "pump"), rename(VALVE, "valve").deleted());
@@ -210,7 +205,6 @@ class OpenSearchEngineTest {
     }
 
     @Test
-    @Tag("slow")
     void verify_finds_and_repairs_each_kind_of_mismatch() throws Exception {
         OpenSearchSink sink = start(server.sink(name));
         EntityRef excess = EntityRef.of("asset", "excess");
@@ -243,7 +237,6 @@ class OpenSearchEngineTest {
     }
 
     @Test
-    @Tag("slow")
     void updates_deletes_and_erasures_take_effect_after_updates_by_query_with_or_without_stamps() throws Exception {
         server.createAsEarlierRelease(name);
         OpenSearchSink sink = start(server.sink(name));
@@ -265,7 +258,6 @@ class OpenSearchEngineTest {
     }
 
     @Test
-    @Tag("slow")
     void verify_finds_and_repairs_what_other_writers_changed() throws Exception {
         OpenSearchSink sink = start(server.sink(name));
         deliver(rename(PUMP, "pump"), rename(VALVE, "valve"), rename(TANK, "tank"));
@@ -288,7 +280,6 @@ class OpenSearchEngineTest {
     }
 
     @Test
-    @Tag("slow")
     void a_deleted_index_is_reported_until_a_rebuild_restores_it() throws Exception {
         start(server.sink(name));
         deliver(rename(PUMP, "pump"));
@@ -305,7 +296,6 @@ class OpenSearchEngineTest {
 
     @ParameterizedTest
     @CsvSource({"false, false", "false, true", "true, false", "true, true"})
-    @Tag("slow")
     void an_index_that_is_deleted_needs_a_rebuild_without_any_further_event(boolean stopped, boolean switched)
             throws Exception {
         start(server.sink(name));
@@ -334,7 +324,6 @@ class OpenSearchEngineTest {
     }
 
     @Test
-    @Tag("slow")
     void a_generation_whose_mapping_refuses_the_documents_replaces_nothing_until_it_is_complete() throws Exception {
         start(server.sink(name));
         deliver(rename(PUMP, "pump"), rename(VALVE, "valve"));
@@ -355,7 +344,6 @@ class OpenSearchEngineTest {
     }
 
     @Test
-    @Tag("slow")
     void a_wrong_mapping_is_reported_and_destroys_nothing_and_a_corrected_one_asks_for_a_rebuild() throws Exception {
         start(server.sink(name));
         deliver(rename(PUMP, "pump"));
@@ -383,7 +371,6 @@ class OpenSearchEngineTest {
     }
 
     @Test
-    @Tag("slow")
     void documents_that_an_old_node_has_parked_arrive_once_a_new_node_adds_their_field() throws Exception {
         start(server.sink(name).mapping("{\"dynamic\": \"strict\"}"));
         deliver(rename(PUMP, "pump"));
@@ -397,7 +384,6 @@ class OpenSearchEngineTest {
     }
 
     @Test
-    @Tag("slow")
     void another_database_writes_to_the_index_but_deletes_it_only_by_force() throws Exception {
         start(server.sink(name));
         deliver(rename(PUMP, "production"));
@@ -423,7 +409,6 @@ class OpenSearchEngineTest {
     }
 
     @Test
-    @Tag("slow")
     void a_recreated_database_reports_the_old_documents_and_never_adopts_their_generation(TestDatabase database)
             throws Exception {
         start(server.sink(name));
@@ -455,7 +440,6 @@ class OpenSearchEngineTest {
     }
 
     @Test
-    @Tag("slow")
     void a_rebuild_switches_only_while_the_application_declares_the_new_generations_mapping() throws Exception {
         start(server.sink(name));
         deliver(rename(PUMP, "pump"));
@@ -472,7 +456,6 @@ class OpenSearchEngineTest {
     }
 
     @Test
-    @Tag("slow")
     void a_test_does_not_wait_for_the_rebuild_of_a_paused_child() throws Exception {
         start(server.sink(name));
         deliver(rename(PUMP, "pump"));
@@ -484,7 +467,6 @@ class OpenSearchEngineTest {
     }
 
     @Test
-    @Tag("slow")
     void a_test_in_plain_java_finds_its_own_documents_without_a_refresh() throws Exception {
         start(server.sink(name).settings("{\"refresh_interval\": -1}"));
         for (EntityRef entity : List.of(PUMP, VALVE)) {
@@ -496,7 +478,6 @@ class OpenSearchEngineTest {
     }
 
     @Test
-    @Tag("slow")
     void a_correction_and_a_delete_replace_the_parked_documents_of_a_latest_only_child() throws Exception {
         OpenSearchSink sink = server.sink(name)
                 .mapping("{\"properties\": {\"name\": {\"type\": \"date\"}}}")

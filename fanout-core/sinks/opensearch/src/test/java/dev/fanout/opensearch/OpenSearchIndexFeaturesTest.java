@@ -28,7 +28,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Combines the sink with other writers and with index features that change how a write is treated. */
 @Tag("long")
-@Tag("slow")
 class OpenSearchIndexFeaturesTest {
 
     private static final EntityRef PUMP = EntityRef.of("asset", "pump");

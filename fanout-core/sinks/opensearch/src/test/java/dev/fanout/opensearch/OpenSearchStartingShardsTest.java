@@ -65,7 +65,6 @@ class OpenSearchStartingShardsTest {
     }
 
     @Test
-    @Tag("slow")
     void shards_that_never_start_are_an_outage_and_later_reads_do_not_wait() {
         createUnassigned(name + ".g0");
         AtomicInteger reads = new AtomicInteger();

@@ -82,7 +82,6 @@ class RabbitEngineTest {
     }
 
     @Test
-    @Tag("slow")
     void a_node_that_is_killed_during_a_batch_is_replaced_by_the_other(TestDatabase database) throws Exception {
         int rounds;
         try (RabbitSink sink = builder().build();

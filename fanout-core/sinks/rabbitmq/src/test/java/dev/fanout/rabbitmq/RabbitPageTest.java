@@ -67,7 +67,6 @@ class RabbitPageTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    @Tag("slow")
     void the_spring_example_uses_the_connection_of_boot(boolean addresses) throws Exception {
         Map<String, Object> properties = addresses
                 ? Map.of("spring.rabbitmq.addresses", "amqp://guest:guest@" + Broker.HOST + ":" + broker.port)

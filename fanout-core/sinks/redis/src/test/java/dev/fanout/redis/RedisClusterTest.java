@@ -32,7 +32,6 @@ import redis.clients.jedis.util.JedisClusterCRC16;
 
 /** Runs the sink on a cluster of three masters. */
 @Tag("long")
-@Tag("slow")
 class RedisClusterTest {
 
     private static final int SLOTS = 16_384;

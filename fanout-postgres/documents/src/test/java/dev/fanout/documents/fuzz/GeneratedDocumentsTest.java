@@ -37,7 +37,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Runs generated queries through real triggers and an engine. {@code -Dfanout.seeds=50} runs more. */
 @FanoutTest
 @Tag("long")
-@Tag("slow")
 class GeneratedDocumentsTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);

@@ -20,7 +20,6 @@ import org.junit.jupiter.api.Test;
  */
 @FanoutTest
 @Tag("long")
-@Tag("slow")
 class GeneratedQueriesTest {
 
     @Test

@@ -24,7 +24,6 @@ import org.junit.jupiter.api.TestFactory;
  * runs only one. A scenario mostly waits, so {@code -Dfanout.parallel=N} of them run at once, 3 by default.
  */
 @Tag("long")
-@Tag("slow")
 class ApplicationLifeTest {
 
     private static final int PARALLEL = Integer.getInteger("fanout.parallel", 3);

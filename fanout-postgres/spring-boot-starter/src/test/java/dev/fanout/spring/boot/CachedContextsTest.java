@@ -143,7 +143,6 @@ class CachedContextsTest {
     }
 
     @Test
-    @Tag("slow")
     void a_nested_class_takes_over_from_its_outer_class_and_hands_back() throws Exception {
         First instance = new First();
         Running outer = new Running(instance);

@@ -37,6 +37,7 @@ import org.springframework.util.ClassUtils;
 /** Starts an application with {@code fanout.migration=flyway}, whose own role may create nothing. */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class FlywayMigrationTest {
 
     private static final String BOOT_3_FLYWAY = "org.springframework.boot.autoconfigure.flyway.FlywayAutoConfiguration";

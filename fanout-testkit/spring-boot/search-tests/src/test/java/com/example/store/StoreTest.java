@@ -214,7 +214,6 @@ class StoreTest {
     }
 
     @Test
-    @Tag("slow")
     void tests_find_exactly_their_own_rows_after_any_cleaner_or_earlier_run() throws IOException {
         Properties before = (Properties) System.getProperties().clone();
         try (TestDatabase database = postgres.createDatabase()) {
@@ -234,7 +233,6 @@ class StoreTest {
     }
 
     @Test
-    @Tag("slow")
     void a_cached_context_gets_its_documents_back_after_another_has_replaced_the_index() {
         assertPassed(run(CachedContextIT.class, "finds_a_new_row"), 1);
         assertPassed(run(ProductsIT.class, "finds_a_red_cup"), 1);
@@ -242,7 +240,6 @@ class StoreTest {
     }
 
     @Test
-    @Tag("slow")
     void searches_survive_the_applications_tests_a_new_field_and_a_new_analyzer() throws Exception {
         ScheduledExecutorService reader = Executors.newSingleThreadScheduledExecutor();
         try (TestDatabase database = postgres.createDatabase();

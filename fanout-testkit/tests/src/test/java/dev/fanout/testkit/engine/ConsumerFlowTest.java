@@ -142,7 +142,6 @@ class ConsumerFlowTest extends VirtualScene {
     }
 
     @Test
-    @Tag("slow")
     void a_requeued_item_waits_neither_for_other_retries_nor_for_their_pause() {
         start(InstanceSpec.of("worker"));
         queue.consume(ConsumerSpec.of(item ->
@@ -161,7 +160,6 @@ class ConsumerFlowTest extends VirtualScene {
     }
 
     @Test
-    @Tag("slow")
     void requeued_poison_items_do_not_delay_the_repaired_ones() {
         start(InstanceSpec.of("worker"));
         queue.consume(ConsumerSpec.of(item -> down ? Outcome.park("rejected") : handle(item)));

@@ -90,7 +90,6 @@ class FullWindowTest extends VirtualScene {
 
     @ParameterizedTest
     @ValueSource(ints = {20, 1_000})
-    @Tag("slow")
     void healthy_events_between_two_runs_of_failing_ones_are_found(int run) {
         Fanout<MemoryTransaction> fanout = node(1);
         append(fanout, ids("dead-a", run, run));
@@ -104,7 +103,6 @@ class FullWindowTest extends VirtualScene {
     }
 
     @Test
-    @Tag("slow")
     void a_requeue_by_an_operator_precedes_the_scheduled_retries_of_a_dead_endpoint() {
         Fanout<MemoryTransaction> fanout = node(1);
         fanout.start();

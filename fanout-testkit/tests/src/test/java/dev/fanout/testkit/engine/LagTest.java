@@ -70,7 +70,6 @@ class LagTest {
     }
 
     @Test
-    @Tag("slow")
     void an_engine_with_nothing_to_do_is_healthy() {
         time.pass(Duration.ofDays(1));
 

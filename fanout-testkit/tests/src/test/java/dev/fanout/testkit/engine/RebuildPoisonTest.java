@@ -117,7 +117,6 @@ class RebuildPoisonTest extends VirtualScene {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 200})
-    @Tag("slow")
     void thousands_of_poison_events_in_a_row_are_passed(int first) {
         BitSet poison = new BitSet();
         poison.set(first, first + 2_000);

@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("long")
-@Tag("slow")
 class PostgresBinariesTest {
 
     private static final Duration LIMIT = Duration.ofMinutes(2);

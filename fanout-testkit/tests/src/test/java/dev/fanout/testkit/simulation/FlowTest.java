@@ -33,7 +33,7 @@ class FlowTest {
     private static final Set<Kind> KINDS = EnumSet.allOf(Kind.class);
 
     private static final long SEEDS = 20;
-    private static final long LONG_SEEDS = Boolean.getBoolean("fewerSeeds") ? 120 : 600;
+    private static final long LONG_SEEDS = 600;
 
     private static final boolean CUSTOM = List.of("seed", "seeds", "first", "flow").stream()
             .anyMatch(name -> System.getProperty("fanout." + name) != null);
@@ -48,7 +48,6 @@ class FlowTest {
 
     @Test
     @Tag("long")
-    @Tag("simulator-campaign")
     void work_flows_in_a_campaign() {
         assumeTrue(!CUSTOM);
         check(SEEDS, LONG_SEEDS);

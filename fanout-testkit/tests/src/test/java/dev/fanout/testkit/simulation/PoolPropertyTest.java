@@ -26,7 +26,7 @@ class PoolPropertyTest {
     private static final int QUERY_MILLIS = 2;
 
     static LongStream seeds() {
-        return LongStream.range(0, Long.getLong("fanout.seeds", Boolean.getBoolean("fewerSeeds") ? 5 : 25));
+        return LongStream.range(0, Long.getLong("fanout.seeds", 25));
     }
 
     @ParameterizedTest

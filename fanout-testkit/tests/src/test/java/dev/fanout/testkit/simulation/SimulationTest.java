@@ -63,7 +63,6 @@ class SimulationTest {
 
     @Test
     @Tag("long")
-    @Tag("simulator-campaign")
     @DisabledIfSystemProperty(named = "fanout.seed", matches = ".+")
     @DisabledIfSystemProperty(named = "fanout.seeds", matches = ".+")
     void every_invariant_holds_for_a_campaign_that_contains_every_fault() {
@@ -126,7 +125,7 @@ class SimulationTest {
     @Test
     @Tag("long")
     void a_seed_happens_again_exactly() {
-        int seeds = Boolean.getBoolean("fewerSeeds") ? 3 : 10;
+        int seeds = 10;
         for (long seed = 0; seed < seeds; seed++) {
             assertThat(Simulation.seeded(seed).run())
                     .isEqualTo(Simulation.seeded(seed).run());

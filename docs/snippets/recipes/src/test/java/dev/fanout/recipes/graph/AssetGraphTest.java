@@ -44,7 +44,6 @@ import org.neo4j.driver.GraphDatabase;
 /** Runs the graph recipe against a real Neo4j. */
 @Tag("long")
 @FanoutTest
-@Tag("slow")
 class AssetGraphTest extends ProjectionContract {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(3);

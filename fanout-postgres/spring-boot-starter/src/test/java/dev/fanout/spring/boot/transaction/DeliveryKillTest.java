@@ -21,6 +21,7 @@ import org.springframework.transaction.event.TransactionPhase;
 /** SIGKILL just before a delivery commits, and again just after it has committed. */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class DeliveryKillTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(3);

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.dao.DataAccessException;
 
 @Tag("long")
+@Tag("core")
 class JdbcDeliveryTransactionTest extends DeliveryTransactionContract {
 
     @Override

@@ -23,7 +23,6 @@ import org.postgresql.ds.PGSimpleDataSource;
 /** With a heap of 256 MiB, an append is written or refused, and never runs out of memory. */
 @FanoutTest
 @Tag("long")
-@Tag("slow")
 class SmallHeapTest {
 
     @Test

@@ -71,7 +71,6 @@ class ProjectionRepairTest {
 
     @ParameterizedTest
     @CsvSource({"false, false", "false, true", "true, true"})
-    @Tag("slow")
     void restores_computed_columns(boolean transactional, boolean guarded) throws Exception {
         database.execute("alter table search add attributes jsonb default '{}'");
         start(transactional, UPSERT + (guarded ? GUARD : ""), table("name").store());
@@ -96,7 +95,6 @@ class ProjectionRepairTest {
 
     @ParameterizedTest
     @CsvSource({"false", "true"})
-    @Tag("slow")
     void does_not_call_the_projection_if_the_content_supplies_every_column(boolean transactional) throws Exception {
         database.execute("alter table search drop words, add created_at timestamptz default now()");
         start(
@@ -124,7 +122,6 @@ class ProjectionRepairTest {
 
     @ParameterizedTest
     @CsvSource({"false, update set name = excluded.name", "true, update set name = excluded.name", "false, nothing"})
-    @Tag("slow")
     void keeps_a_value_that_the_projection_transforms(boolean transactional, String onConflict) throws Exception {
         database.execute("alter table search drop words, drop applied, drop note");
         start(
@@ -144,7 +141,6 @@ class ProjectionRepairTest {
 
     @ParameterizedTest
     @CsvSource({"false", "true"})
-    @Tag("slow")
     void repairs_a_value_that_a_projection_wrote_before_it_was_corrected(boolean transactional) throws Exception {
         database.execute("alter table search drop words, drop applied, drop note");
         database.execute("create table bug as select 'wrong' as name");
@@ -161,7 +157,6 @@ class ProjectionRepairTest {
     }
 
     @Test
-    @Tag("slow")
     void a_column_with_a_default_is_restored_by_the_projection_if_the_event_has_its_value() throws Exception {
         database.execute(
                 "alter table search drop words, drop applied, drop note, add created_at timestamptz default now()");
@@ -179,7 +174,6 @@ class ProjectionRepairTest {
     }
 
     @Test
-    @Tag("slow")
     void the_projection_restores_a_row_that_cannot_be_written_directly() throws Exception {
         database.execute("create table names (name text primary key)");
         database.execute(
@@ -198,7 +192,6 @@ class ProjectionRepairTest {
     }
 
     @Test
-    @Tag("slow")
     void keeps_a_value_that_the_projection_computes_and_the_content_lacks() throws Exception {
         database.execute("alter table search drop words, drop applied");
         start(
@@ -212,7 +205,6 @@ class ProjectionRepairTest {
     }
 
     @Test
-    @Tag("slow")
     void repeats_no_effect_of_a_transactional_projection() throws Exception {
         database.execute("alter table search add hits int default 1; create table total as select 0 as n");
         start(
@@ -233,7 +225,6 @@ class ProjectionRepairTest {
     }
 
     @Test
-    @Tag("slow")
     void keeps_a_version_guard_that_may_protect_a_counter() throws Exception {
         database.execute("alter table search add hits int default 10");
         start(
@@ -256,7 +247,6 @@ class ProjectionRepairTest {
             int default 1; s.total + 1; false
             text default 'a'; s.total || excluded.total; true
             """)
-    @Tag("slow")
     void neither_repeats_nor_restarts_an_accumulating_column(String type, String next, boolean guarded)
             throws Exception {
         database.execute("alter table search add total " + type);
@@ -282,7 +272,6 @@ class ProjectionRepairTest {
 
     @ParameterizedTest
     @CsvSource({"false, [trail]", "true, second call"})
-    @Tag("slow")
     void refuses_an_accumulating_column_without_a_version(boolean secondCallFails, String reason) throws Exception {
         database.execute("alter table search add trail text default 'a'");
         start(
@@ -304,7 +293,6 @@ class ProjectionRepairTest {
     }
 
     @Test
-    @Tag("slow")
     void restores_a_lost_row_with_a_number_that_does_not_accumulate() throws Exception {
         database.execute("alter table search add letters int default 3");
         start(
@@ -325,7 +313,6 @@ class ProjectionRepairTest {
             jsonb default to_jsonb(array[1]); s.total || excluded.total
             bigint default 0; s.total + excluded.applied
             """)
-    @Tag("slow")
     void keeps_a_version_guard_that_may_protect_a_list_or_a_sum_equal_to_the_version(String type, String next)
             throws Exception {
         database.execute("alter table search add total " + type);
@@ -341,7 +328,6 @@ class ProjectionRepairTest {
     }
 
     @Test
-    @Tag("slow")
     void lowers_no_column_that_is_only_named_like_a_version() throws Exception {
         database.execute("alter table search add lock_version int default 70");
         database.execute("alter table search rename applied to version");
@@ -359,7 +345,6 @@ class ProjectionRepairTest {
     }
 
     @Test
-    @Tag("slow")
     void an_entity_gets_no_newer_event_while_its_last_one_is_repeated() throws Exception {
         start(false, UPSERT, table("name").store());
         saveTwice(2);
@@ -374,7 +359,6 @@ class ProjectionRepairTest {
     }
 
     @Test
-    @Tag("slow")
     void refuses_fields_that_do_not_fit_until_they_are_mapped() throws Exception {
         database.execute("alter table search add brand_name text");
         String insert =

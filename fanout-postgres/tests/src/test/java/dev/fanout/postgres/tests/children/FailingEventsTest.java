@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 /** Events that can't be applied, and what becomes of everything else. */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class FailingEventsTest {
 
     private final TestDatabase database;

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
  */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class FilterOverALongRangeTest {
 
     private static final int RECORDS = Integer.getInteger("fanout.filtered", 50_000);

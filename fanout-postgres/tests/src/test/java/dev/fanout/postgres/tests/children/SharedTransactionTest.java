@@ -37,6 +37,7 @@ import org.postgresql.PGConnection;
 /** A transactional projection records each order and sends a mail, which a rollback would repeat. */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class SharedTransactionTest {
 
     private static final int ORDERS = 80;

@@ -48,6 +48,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The assets a to f get one event each, and that of d fails. The assets b and e belong to another tenant. */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class StrictOrderTest {
 
     private static final EntityRef FAILING = EntityRef.of("asset", "d");

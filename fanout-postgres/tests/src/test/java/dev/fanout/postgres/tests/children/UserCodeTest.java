@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 /** Whatever user code does on a worker's thread, the worker goes on. */
 @FanoutTest
 @Tag("long")
+@Tag("java25")
 class UserCodeTest {
 
     private final TestDatabase database;

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.TestFactory;
  */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class CombinationTest {
 
     private static final long FIRST_SEED = Long.getLong("fanout.seed", 1);

@@ -83,6 +83,7 @@ class PostgresUpgradeTest {
     }
 
     @Test
+    @Tag("core")
     void the_steps_for_pg_upgrade_lose_nothing() throws Exception {
         ManualSteps steps = new ManualSteps("With pg_upgrade", source, target, NEW_BINARIES);
         boolean checksums = source.text("show data_checksums").equals("on");
@@ -102,7 +103,6 @@ class PostgresUpgradeTest {
     }
 
     @Test
-    @Tag("slow")
     void the_steps_for_logical_replication_lose_nothing() throws Exception {
         source.execute("create sequence \"Invoice\"; select setval('\"Invoice\"', 41)");
         ManualSteps steps = replicate();
@@ -120,6 +120,7 @@ class PostgresUpgradeTest {
     }
 
     @Test
+    @Tag("core")
     void a_running_application_loses_nothing_if_the_sequences_are_forgotten() throws Exception {
         ManualSteps steps = replicate();
         nodePool.disconnect();

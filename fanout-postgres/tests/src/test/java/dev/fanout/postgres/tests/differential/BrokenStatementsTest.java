@@ -19,7 +19,6 @@ import org.slf4j.LoggerFactory;
 /** A comparison that finds nothing proves nothing unless it finds what is there. */
 @FanoutTest
 @Tag("long")
-@Tag("slow")
 class BrokenStatementsTest {
 
     private static final Logger LOG = LoggerFactory.getLogger(BrokenStatementsTest.class);

@@ -26,7 +26,7 @@ class DifferentialTest {
     private static final int SEQUENCES = Integer.getInteger("fanout.sequences", 3);
 
     /** The long profile continues up to this total. */
-    private static final int LONG_SEQUENCES = Boolean.getBoolean("fewerSeeds") ? 30 : 100;
+    private static final int LONG_SEQUENCES = 100;
 
     /** The first seed, or the only one where one sequence is asked for. */
     private static final long SEED = Long.getLong("fanout.seed", 1);

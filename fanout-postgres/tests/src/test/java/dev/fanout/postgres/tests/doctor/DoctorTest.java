@@ -47,7 +47,6 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 /** Uses a server of its own, because roles, server settings and old transactions affect every database. */
 @Tag("long")
-@Tag("slow")
 class DoctorTest {
 
     private static final String ROLE = "\"odd \"\"role\"\"; x\"";

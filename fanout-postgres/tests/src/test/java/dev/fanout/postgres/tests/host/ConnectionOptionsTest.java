@@ -50,7 +50,6 @@ import org.postgresql.jdbc.AutoSave;
 /** Each driver option, server setting and database encoding either works or is refused by name. */
 @FanoutTest
 @Tag("long")
-@Tag("slow")
 class ConnectionOptionsTest {
 
     /** More than the driver's default prepareThreshold, after which it sends statements differently. */

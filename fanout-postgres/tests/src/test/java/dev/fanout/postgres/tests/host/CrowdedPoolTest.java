@@ -32,6 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Transactional children hold a connection while they work, and everything else goes on. */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class CrowdedPoolTest {
 
     private static final int PARTITIONS = 16;

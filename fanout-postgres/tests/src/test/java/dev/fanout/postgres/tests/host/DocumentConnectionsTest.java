@@ -32,7 +32,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Documents from a view, a query and a loader work in each supported driver mode, on a pool of two connections. */
 @FanoutTest
 @Tag("long")
-@Tag("slow")
 class DocumentConnectionsTest {
 
     private static final String SERIALIZABLE = "&options=-c default_transaction_isolation=serializable";

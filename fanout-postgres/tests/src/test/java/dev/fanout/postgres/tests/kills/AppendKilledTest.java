@@ -77,6 +77,7 @@ class AppendKilledTest {
     @ParameterizedTest
     @MethodSource("stages")
     @Tag("long")
+    @Tag("core")
     void the_process_is_killed_within_an_append(AppendStage stage, String form) throws Exception {
         asset = "process-" + stage + form;
         try (StandStill still = stage.standStill(database);
@@ -119,6 +120,7 @@ class AppendKilledTest {
     @ParameterizedTest
     @MethodSource("stages")
     @Tag("long")
+    @Tag("core")
     void the_server_is_killed_within_an_append(AppendStage stage, String form) throws Exception {
         asset = "server-" + stage + form;
         try (StandStill still = stage.standStill(database)) {
@@ -134,6 +136,7 @@ class AppendKilledTest {
 
     @Test
     @Tag("long")
+    @Tag("core")
     void the_server_is_killed_between_append_and_commit() throws Exception {
         asset = "server-uncommitted";
         CountDownLatch killed = new CountDownLatch(1);
@@ -154,6 +157,7 @@ class AppendKilledTest {
 
     @Test
     @Tag("long")
+    @Tag("core")
     void the_server_is_killed_after_an_acknowledged_commit() throws Exception {
         asset = "server-committed";
         AppenderProcess.write(source(), asset, () -> {});
@@ -165,6 +169,7 @@ class AppendKilledTest {
 
     @Test
     @Tag("long")
+    @Tag("core")
     void a_write_by_hand_without_a_transaction_is_caught_by_the_same_look() throws Exception {
         asset = "by-hand";
         try (StandStill still = AppendStage.AFTER_THE_EVENT.standStill(database)) {

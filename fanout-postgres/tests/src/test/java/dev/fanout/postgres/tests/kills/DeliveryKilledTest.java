@@ -107,6 +107,7 @@ class DeliveryKilledTest {
     @ParameterizedTest
     @EnumSource(DeliveryPoint.class)
     @Tag("long")
+    @Tag("core")
     void nothing_is_lost_with_the_process(DeliveryPoint point) throws Exception {
         append();
         try (StandStill still = stillAt(point);
@@ -128,6 +129,7 @@ class DeliveryKilledTest {
     @ParameterizedTest
     @EnumSource(DeliveryPoint.class)
     @Tag("long")
+    @Tag("core")
     void nothing_is_lost_with_the_server(DeliveryPoint point) throws Exception {
         loseAt(point, still -> {
             server.kill();

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The engine's process is killed with a batch in flight, and another takes over. */
 @Tag("long")
+@Tag("core")
 class EngineKilledTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Test;
  */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class JoinedProjectionKilledTest {
 
     private static final long SEED = Long.getLong("fanout.seed", 1);

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
  * was published before v1. Whoever would write the log to disk meanwhile is stopped, so that the commit is surely lost.
  */
 @Tag("long")
+@Tag("core")
 class LostCommitTest {
 
     /** Nothing of the engine's own commits synchronously or looks by itself while the test runs. */

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * so a commit survives only if the store asked for it to be synchronous.
  */
 @Tag("long")
+@Tag("core")
 class PhantomEventTest {
 
     private static final Settings QUIET =

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 /** A rebuild goes on where it was when the process that did it is killed, at whatever point. */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class RebuildKilledTest {
 
     private static final int KILLS = Integer.getInteger("fanout.kills", 3);

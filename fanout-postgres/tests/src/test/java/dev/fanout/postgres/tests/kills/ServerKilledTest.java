@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The server is killed with a batch in flight, and the engine goes on when it is back. */
 @Tag("long")
+@Tag("core")
 class ServerKilledTest {
 
     /** A batch that stands still: whoever meets it tells, and waits. */

@@ -21,6 +21,8 @@ import org.postgresql.ds.PGSimpleDataSource;
 /** A shutdown hook closes the engine during a suspected event's call, which ignores the interrupt. */
 @FanoutTest
 @Tag("long")
+@Tag("java25")
+@Tag("core")
 class ShutdownDuringCallTest {
 
     public static void main(String[] arguments) {

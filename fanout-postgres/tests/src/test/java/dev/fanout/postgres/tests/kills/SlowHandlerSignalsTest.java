@@ -27,6 +27,7 @@ import org.junit.jupiter.api.TestFactory;
  */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class SlowHandlerSignalsTest {
 
     private static final Duration LIMIT = Duration.ofMinutes(2);

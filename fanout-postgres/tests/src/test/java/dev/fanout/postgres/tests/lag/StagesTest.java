@@ -68,6 +68,7 @@ class StagesTest {
 
     @Test
     @Tag("long")
+    @Tag("core")
     void while_all_stages_work_the_terms_add_up_to_the_time_from_append_to_effect() {
         long begun = System.nanoTime();
         awaitApplied(append());
@@ -82,6 +83,7 @@ class StagesTest {
     /** With nothing to publish, only its silence tells. */
     @Test
     @Tag("long")
+    @Tag("core")
     void a_stopped_relay_tells_in_its_lane_though_nothing_waits() throws Exception {
         store.stopRelay().await();
         awaitStuck("lane/0");
@@ -97,6 +99,7 @@ class StagesTest {
 
     @Test
     @Tag("long")
+    @Tag("core")
     void a_stopped_relay_tells_how_much_waits() throws Exception {
         store.stopRelay().await();
         append();
@@ -113,6 +116,7 @@ class StagesTest {
 
     @Test
     @Tag("long")
+    @Tag("core")
     void a_stopped_cursor_tells_in_its_partition() {
         fanout.children().pause("search");
         // a cursor that is on its way still takes what comes

@@ -38,7 +38,6 @@ import org.postgresql.ds.PGSimpleDataSource;
 /** Runs an application in its own JVM, packaged in the ways that users package it. */
 @FanoutTest
 @Tag("long")
-@Tag("slow")
 class PackagingTest {
 
     private static final String MAIN = PackagedApplication.class.getName();

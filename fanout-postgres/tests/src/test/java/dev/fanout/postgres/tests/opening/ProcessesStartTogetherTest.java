@@ -20,7 +20,6 @@ import org.junit.jupiter.api.Test;
 /** Concurrent starts with real processes, all told to go at once. */
 @FanoutTest
 @Tag("long")
-@Tag("slow")
 class ProcessesStartTogetherTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);

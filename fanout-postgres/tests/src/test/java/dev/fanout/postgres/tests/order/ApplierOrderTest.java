@@ -108,6 +108,7 @@ class ApplierOrderTest {
 
     @Test
     @Tag("long")
+    @Tag("core")
     void a_stale_owner_that_goes_on_with_its_slab_inverts_nothing() throws Exception {
         Gatekeeper stands = new Gatekeeper("x");
         try (TcpProxy network = TcpProxy.inFrontOf(database.jdbcUrl());
@@ -137,6 +138,7 @@ class ApplierOrderTest {
 
     @Test
     @Tag("long")
+    @Tag("core")
     void a_handler_that_takes_longer_than_a_lease_keeps_its_place() throws Exception {
         Gatekeeper stands = new Gatekeeper("x");
         try (Fanout<Connection> slow = appliers.engine(pool, new Ears(), stands)) {
@@ -165,6 +167,7 @@ class ApplierOrderTest {
 
     @Test
     @Tag("long")
+    @Tag("core")
     void what_is_parked_and_asked_for_again_comes_before_what_was_appended_meanwhile() throws Exception {
         AtomicBoolean broken = new AtomicBoolean(true);
         Door door = (child, event) ->

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Guards against this failure: rows at the boundary of a page were lost, and paging over equal timestamps ended early. */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class BacklogTest {
 
     private static final int PAGE = 100;

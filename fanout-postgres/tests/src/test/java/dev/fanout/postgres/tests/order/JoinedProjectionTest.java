@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Runs a transactional projection that joins entities, on one partition and with default settings. */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class JoinedProjectionTest {
 
     private static final String CHILD = "revenue";

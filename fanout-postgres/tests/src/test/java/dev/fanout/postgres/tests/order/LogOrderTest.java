@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 /** Log order is version order, whichever other transactions are open. */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class LogOrderTest {
 
     private final TestDatabase database;

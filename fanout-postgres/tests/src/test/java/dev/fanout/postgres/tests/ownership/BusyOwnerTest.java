@@ -29,6 +29,8 @@ import org.junit.jupiter.api.Test;
 /** Guards against this failure: heartbeats starved among handlers, or ended before the last handler did. */
 @FanoutTest
 @Tag("long")
+@Tag("java25")
+@Tag("core")
 class BusyOwnerTest {
 
     private static final int CHILDREN = 12;

@@ -46,7 +46,6 @@ import org.junit.jupiter.api.Test;
 /** A test's cleaner empties fanout's tables, before a start or under a running node. */
 @FanoutTest
 @Tag("long")
-@Tag("slow")
 class EmptiedSchemaTest {
 
     private static final String HISTORY = "flyway_schema_history";

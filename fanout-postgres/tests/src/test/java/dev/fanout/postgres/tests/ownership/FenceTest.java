@@ -51,6 +51,7 @@ import org.junit.jupiter.api.Test;
  */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class FenceTest {
 
     private final TestDatabase database;

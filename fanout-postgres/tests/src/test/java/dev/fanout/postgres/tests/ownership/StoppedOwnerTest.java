@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
  */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 @Tag("timing")
 class StoppedOwnerTest {
 

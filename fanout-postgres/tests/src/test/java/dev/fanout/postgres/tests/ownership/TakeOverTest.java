@@ -31,6 +31,8 @@ import org.junit.jupiter.api.Test;
 /** Guards against this failure: leadership stayed until its timeout; a slow handler blocked everybody. */
 @FanoutTest
 @Tag("long")
+@Tag("java25")
+@Tag("core")
 class TakeOverTest {
 
     private static final int ROUNDS = 5;

@@ -46,6 +46,7 @@ import org.junit.jupiter.api.Test;
 
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class FanOutTest {
 
     private static final String TENANT = EntityRef.DEFAULT_TENANT;

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 /** One is killed with items in its hands, or stopped beyond its lease and goes on. */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class LostConsumersTest {
 
     private static final String TENANT = "default";

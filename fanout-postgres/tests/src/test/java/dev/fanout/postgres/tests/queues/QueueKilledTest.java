@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 /** The process that fills lines is killed in the transaction in which it does, and another takes over. */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class QueueKilledTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -23,7 +23,6 @@ import org.junit.jupiter.api.Test;
 /** Derived stores that were emptied, and new generations that lack entities. */
 @Tag("long")
 @FanoutTest
-@Tag("slow")
 class IncompleteStoreTest {
 
     private final TestDatabase database;

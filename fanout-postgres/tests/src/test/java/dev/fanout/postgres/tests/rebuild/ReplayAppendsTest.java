@@ -82,7 +82,6 @@ class ReplayAppendsTest {
 
     @ParameterizedTest
     @EnumSource(names = {"BESIDE", "DRILL"})
-    @Tag("slow")
     void a_new_generation_of_an_external_store_is_reported_under_the_childs_name(Option form) throws Exception {
         start(false);
         assertReported(rebuild(form));

@@ -40,7 +40,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs the plan tests and a workload on the distribution's PostgreSQL, which has a JIT compiler and default cost settings. */
 @Tag("long")
-@Tag("slow")
 class JitServerTest {
 
     private static final String COMPILED = "select left(query, 200) from pg_stat_statements where jit_functions > 0"

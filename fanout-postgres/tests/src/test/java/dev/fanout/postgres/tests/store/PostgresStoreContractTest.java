@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Tag;
 
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class PostgresStoreContractTest extends StoreContract<Connection> {
 
     private static PostgresHarness.Pools pools;

@@ -37,6 +37,7 @@ import org.slf4j.LoggerFactory;
  * one in 40 seconds at the least, and fails if fewer of a kind struck a batch in flight.
  */
 @Tag("long")
+@Tag("core")
 class TortureTest {
 
     private static final Logger LOG = LoggerFactory.getLogger(TortureTest.class);

@@ -38,7 +38,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Upgrades and restores a database with the triggers that the first release of documents generated. */
 @Tag("long")
-@Tag("slow")
 class DocumentTriggersTest {
 
     private static final String QUERY = "select id,"

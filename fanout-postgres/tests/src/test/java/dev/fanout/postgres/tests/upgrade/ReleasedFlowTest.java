@@ -36,6 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @FanoutTest
 @Tag("long")
+@Tag("released")
 @EnabledIfSystemProperty(named = ReleasedNodeTest.JARS, matches = ".+")
 class ReleasedFlowTest {
 

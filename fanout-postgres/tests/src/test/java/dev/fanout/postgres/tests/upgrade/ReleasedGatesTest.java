@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Hands a partition with gates ahead of its cursor to a released node. {@link ReleasedNodeTest} describes the property. */
 @FanoutTest
 @Tag("long")
+@Tag("released")
 @EnabledIfSystemProperty(named = ReleasedNodeTest.JARS, matches = ".+")
 class ReleasedGatesTest {
 

@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Runs the cases of {@link FailingItemsTest} beside a released node, which then takes over the remaining items. */
 @FanoutTest
 @Tag("long")
+@Tag("released")
 @EnabledIfSystemProperty(named = ReleasedNodeTest.JARS, matches = ".+")
 class ReleasedItemsTest {
 

@@ -35,6 +35,7 @@ import org.postgresql.PGConnection;
 /** Runs a node on a release's jars of fanout-core and fanout-postgres, which a system property names as a class path. {@code .ci/check-released-nodes} sets it. */
 @FanoutTest
 @Tag("long")
+@Tag("released")
 @EnabledIfSystemProperty(named = ReleasedNodeTest.JARS, matches = ".+")
 class ReleasedNodeTest {
 

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs documents on a release that does not read the change table. {@link ReleasedNodeTest} describes the property. */
 @FanoutTest
 @Tag("long")
+@Tag("released")
 @EnabledIfSystemProperty(named = ReleasedNodeTest.JARS, matches = ".*fanout-documents.*")
 class ReleasedResolverTest {
 

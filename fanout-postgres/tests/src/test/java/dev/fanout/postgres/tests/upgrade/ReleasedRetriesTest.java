@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @FanoutTest
 @Tag("long")
+@Tag("released")
 @EnabledIfSystemProperty(named = ReleasedNodeTest.JARS, matches = ".+")
 class ReleasedRetriesTest {
 

@@ -124,7 +124,6 @@ class LargeEventsTest {
     }
 
     @Test
-    @Tag("slow")
     void events_at_the_limit_are_published_and_delivered_in_a_small_heap() throws Exception {
         int events = 40;
         String numbers = "[" + String.join(",", Collections.nCopies(523, "1e999")) + "]";

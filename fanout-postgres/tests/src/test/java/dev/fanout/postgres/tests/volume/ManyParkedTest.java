@@ -24,7 +24,6 @@ import org.junit.jupiter.api.Test;
 /** Reads 100,000 parked entities whose causes all differ. */
 @FanoutTest
 @Tag("long")
-@Tag("slow")
 class ManyParkedTest {
 
     private static final String SCAN = "select count(md5(cause)) from fanout.parked_entity";

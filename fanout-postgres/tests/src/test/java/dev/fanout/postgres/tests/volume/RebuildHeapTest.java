@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Test;
 /** A history many times the heap is replayed. The profile {@code volume} says 1,000,000 events and 128 MB. */
 @FanoutTest
 @Tag("long")
-@Tag("slow")
 class RebuildHeapTest {
 
     private static final long EVENTS = Long.getLong("fanout.backlog", 100_000);

@@ -38,7 +38,6 @@ class BrokenEnginesTest {
     }
 
     @Tag("long")
-    @Tag("simulator-mutants")
     @ParameterizedTest
     @EnumSource
     void the_simulator_detects_the_mutant(BrokenEngine engine) throws ReflectiveOperationException {

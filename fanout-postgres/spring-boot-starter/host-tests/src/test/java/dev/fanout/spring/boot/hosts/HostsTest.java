@@ -69,7 +69,6 @@ class HostsTest {
     }
 
     @Test
-    @Tag("slow")
     void the_applications_flyway_keeps_its_custom_location() throws Exception {
         deliver("boot3", "starter-flyway", BASELINE, FROM_ZERO, "--spring.flyway.locations=classpath:db/custom");
 
@@ -77,7 +76,6 @@ class HostsTest {
     }
 
     @Test
-    @Tag("slow")
     void the_applications_liquibase_runs_alone() throws Exception {
         deliver("boot3", "starter-liquibase");
 
@@ -92,7 +90,6 @@ class HostsTest {
     }
 
     @Test
-    @Tag("slow")
     void boot_4_keeps_its_jackson_2_converter_and_its_pool() throws Exception {
         assertThat(deliver("boot4", "library-jackson2"))
                 .contains("pool=org.apache.tomcat.jdbc.pool.DataSource", "MappingJackson2HttpMessageConverter")

@@ -64,6 +64,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class JpaAppendTest {
 
     @Entity(name = "purchase")

@@ -65,7 +65,7 @@ class DeclaredHandlerPropertyTest {
     }
 
     static LongStream seeds() {
-        return seedRange(Boolean.getBoolean("fewerSeeds") ? 1 : 2);
+        return seedRange(2);
     }
 
     static LongStream converseSeeds() {

@@ -295,7 +295,6 @@ class HandlerRemediesTest {
 
     @ParameterizedTest(name = "{1}")
     @MethodSource("refusals")
-    @Tag("slow")
     void the_remedy_of_a_refusal_leads_to_a_handler_that_runs(
             List<Class<?>> refused, String remedy, List<Class<?>> remedied) {
         application(refused.toArray(Class<?>[]::new))

@@ -31,6 +31,7 @@ import org.springframework.beans.factory.ObjectProvider;
 /** At a shutdown, consumers and subscribers start no call, and projections keep running during their last calls. */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class HandlerShutdownTest {
 
     static class Calls {

@@ -37,6 +37,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** Runs a transactional handler that joins five entity types to sum revenue by country. */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class JoinedHandlerTest {
 
     private static final String HANDLER = "revenue";

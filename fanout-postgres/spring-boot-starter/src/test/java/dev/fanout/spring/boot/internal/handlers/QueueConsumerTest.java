@@ -33,6 +33,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class QueueConsumerTest {
 
     private final TestDatabase database;

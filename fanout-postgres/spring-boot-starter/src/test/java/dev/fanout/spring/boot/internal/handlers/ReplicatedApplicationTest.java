@@ -26,7 +26,6 @@ import org.junit.jupiter.api.Timeout;
  */
 @Tag("long")
 @Timeout(600)
-@Tag("slow")
 class ReplicatedApplicationTest {
 
     private static final Duration LIMIT = Duration.ofMinutes(3);

@@ -225,7 +225,6 @@ class SharedPoolTest {
     }
 
     @Test
-    @Tag("slow")
     void a_call_that_owns_the_lock_for_which_the_others_wait_gets_a_spare_connection() {
         Object cache = new Object();
         CountDownLatch locked = new CountDownLatch(1);
