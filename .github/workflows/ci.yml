@@ -17,13 +17,17 @@ concurrency:
 
 jobs:
   linux:
-    name: Linux, Java ${{ matrix.java }}
+    name: Linux, ${{ matrix.part }}, Java ${{ matrix.java }}
     runs-on: ubuntu-latest
-    timeout-minutes: 150
+    timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
-        java: ['17', '25']
+        part: [gate, part 1, part 2, part 3, part 4, part 5, part 6]
+        java: ['17']
+        include:
+          - part: gate
+            java: '25'
     steps:
       - uses: actions/checkout@v7
         with:
@@ -39,13 +43,9 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - if: github.event_name == 'push' || github.event_name == 'pull_request'
-        run: .ci/run --keep-going
+      - run: if [ "$PART" = gate ]; then .ci/run; else .ci/run --part "${PART#part }"; fi
         env:
-          FANOUT_TEST_POSTGRES: embedded
-      - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-        run: .ci/run --keep-going --full
-        env:
+          PART: ${{ matrix.part }}
           FANOUT_TEST_POSTGRES: embedded
 
   macos:
@@ -77,5 +77,6 @@ jobs:
           distribution: temurin
           java-version: '17'
           cache: maven
-      - run: mvn -B -ntp -q -Pdocker -pl fanout-postgres/tests -am test-compile
-      - run: .ci/run-compiled-tests -Pdocker -pl fanout-postgres/tests -Dtest='PostgresStoreContractTest*'
+      - run: >-
+          mvn -B -ntp -Pdocker test -pl fanout-postgres/tests -am
+          -Dtest='PostgresStoreContractTest*' -Dsurefire.failIfNoSpecifiedTests=false
