@@ -80,8 +80,7 @@ final class SlowHandlerPhase {
     private long busyUntil;
 
     SlowHandlerPhase(long seed, ViolationReporter reporter, Trace trace) {
-        // mix the seed, because Random produces similar first values for adjacent seeds
-        this.random = new Random((seed + 1) * 0xbf58476d1ce4e5b9L);
+        this.random = randomOf(seed);
         this.setup = SlowHandlerSetup.drawn(random);
         this.trace = trace;
         this.scheduler = new CoroutineScheduler(random);
@@ -100,7 +99,12 @@ final class SlowHandlerPhase {
         this.api = newNode("api").fanout();
     }
 
-    private static boolean isSelected(long seed) {
+    /** Mixes the seed, because Random produces similar first values for adjacent seeds. */
+    static Random randomOf(long seed) {
+        return new Random((seed + 1) * 0xbf58476d1ce4e5b9L);
+    }
+
+    static boolean isSelected(long seed) {
         return Math.floorMod(seed, SEEDS_PER_PHASE) == 1;
     }
 

@@ -429,6 +429,9 @@ enum BrokenEngine {
         if (this == RETRY_OVERTAKES && !Options.drawn(seed).uses().contains(Use.ONE_EVENT_HANDLERS)) {
             return true;
         }
+        if (this == GATE_COMMIT_NOT_FENCED) {
+            return !OneSlowHandlerPhase.canTakeOverGateCommits(seed);
+        }
         if (this == GATES_NOT_CONFIRMED) {
             Options options = Options.drawn(seed);
             return !options.faults().contains(Fault.CRASHES)

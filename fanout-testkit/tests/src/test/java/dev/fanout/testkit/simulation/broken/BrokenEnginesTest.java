@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
@@ -21,7 +20,7 @@ class BrokenEnginesTest {
 
     private static final Logger LOG = LoggerFactory.getLogger(BrokenEnginesTest.class);
 
-    /** The search begins with the seeds that use the mutated feature, and stops at the first that detects the mutant. */
+    /** The search tries this many seeds that use the mutated feature, and stops at the first that detects the mutant. */
     private static final long SEEDS = 500;
 
     @ParameterizedTest
@@ -46,9 +45,9 @@ class BrokenEnginesTest {
         Class<?> run = engine.phase();
         LongFunction<Optional<String>> mutant = load(Recompiled.with(change), run);
 
-        long seed = LongStream.range(0, SEEDS)
-                .boxed()
-                .sorted(Comparator.comparing(engine::isUnusedBy))
+        long seed = LongStream.range(0, 1_000 * SEEDS)
+                .filter(candidate -> !engine.isUnusedBy(candidate))
+                .limit(SEEDS)
                 .filter(candidate ->
                         mutant.apply(candidate).filter(engine::isExposedBy).isPresent())
                 .findFirst()
