@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -191,6 +192,49 @@ class RowSecurityTest {
             execute("alter role $app bypassrls");
             awaitRecovery(node);
         }
+    }
+
+    /** The loader stands in for an operator whose correction commits between a read and the test of its policies. */
+    @ParameterizedTest
+    @ValueSource(strings = {"alter role $app bypassrls", "delete from session_org"})
+    void a_correction_right_after_a_filtered_read_publishes_no_incomplete_document(String correction) throws Exception {
+        execute("""
+                create table session_org (name text);
+                grant select on session_org to $app;
+                alter table item enable row level security;
+                create policy tenant on item using (name = coalesce((select name from session_org), name))""");
+        AtomicBoolean correct = new AtomicBoolean();
+        Documents definition = Documents.of("item")
+                .table("item", "id")
+                .unwatched("plain", "session_org")
+                .loader("select id from plain", (ids, tx) -> {
+                    Map<String, String> documents = new HashMap<>(load(tx));
+                    ids.forEach(id -> documents.putIfAbsent(id, "\"no name\""));
+                    if (correct.getAndSet(false)) {
+                        execute(correction);
+                    }
+                    return documents;
+                });
+        try (Node node = start(definition).settled()) {
+            execute("insert into session_org values ('other'); update item set name = 'new' where id = 1");
+            Node.eventually(
+                    () -> assertThat(node.fanout.status().problems().toString()).contains("table \"item\""));
+
+            correct.set(true);
+            Node.eventually(() -> assertThat(Node.stored(database)).containsEntry("1", "\"new\""));
+            assertThat(database.column("select max(version) from fanout.entity where type = 'item'"))
+                    .containsExactly("2");
+        }
+    }
+
+    @Test
+    void an_audit_passes_at_once_after_a_correction() throws Exception {
+        execute(POLICY);
+        AuditSource audit = source("connection").auditSource(pool);
+        assertThatThrownBy(() -> audit.rows(null, 50)).hasMessageContaining("table \"item\"");
+
+        execute("alter role $app bypassrls");
+        assertThat(audit.rows(null, 50).items()).hasSize(20);
     }
 
     @Test

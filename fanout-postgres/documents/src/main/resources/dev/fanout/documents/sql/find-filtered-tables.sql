@@ -1,5 +1,5 @@
--- Returns the tables whose policies can hide rows from a role that reads them, that role, and whether the current role can read
--- the table through the same policies.
+-- Returns the tables whose policies can hide rows from a role that reads them, that role, whether the current role can read
+-- the table through the same policies, and the table's oid.
 --
 -- A view reads as its owner unless it has security_invoker, and a function does so if it is SECURITY DEFINER. PostgreSQL records
 -- nothing about the text of a query or function, so there a name counts as a use. The current role is taken to have read a table
@@ -41,7 +41,8 @@ select t.oid::regclass::text, a.rolname::text,
            and not exists (select from pg_catalog.pg_policy p
                             where p.polrelid = t.oid and p.polcmd in ('r', '*') and 0 <> all (p.polroles)
                               and (select bool_or(pg_catalog.pg_has_role(a.oid, g, 'usage')) <> bool_or(pg_catalog.pg_has_role(g, 'usage'))
-                                     from unnest(p.polroles) g where g <> 0))
+                                     from unnest(p.polroles) g where g <> 0)),
+       t.oid::text
   from relation t
   left join reader r on r.relation = t.oid
   join pg_catalog.pg_roles a on a.oid = coalesce(r.role, (select role from me))

@@ -1,4 +1,4 @@
--- Returns those of the named tables that the current role may read, subject to row-level security.
+-- Returns those of the named tables that have row-level security, and that the current role may read.
 -- Parameters: 1 names, each in SQL syntax or exact
 select c.oid::text
   from unnest(?::text[]) n (name)
@@ -6,4 +6,4 @@ select c.oid::text
            case when n.name ~ '^("([^"]|"")+"|[^[:space:]".]+)([.]("([^"]|"")+"|[^[:space:]".]+))?$'
                 then pg_catalog.to_regclass(n.name) end,
            pg_catalog.to_regclass(pg_catalog.quote_ident(n.name)))
- where c.relrowsecurity and pg_catalog.row_security_active(c.oid) and pg_catalog.has_any_column_privilege(c.oid, 'select')
+ where c.relrowsecurity and pg_catalog.has_any_column_privilege(c.oid, 'select')

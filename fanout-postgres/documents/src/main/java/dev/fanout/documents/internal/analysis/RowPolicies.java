@@ -37,7 +37,7 @@ public final class RowPolicies {
      *
      * @param testable whether the current role can read the table through the same policies
      */
-    public record Filtered(String table, String role, boolean testable) {}
+    public record Filtered(String table, String role, boolean testable, String oid) {}
 
     private final Sql sql;
     private final Connection tx;
@@ -52,7 +52,7 @@ public final class RowPolicies {
         return Sql.query(
                 tx,
                 sql.get("find-filtered-tables"),
-                row -> new Filtered(row.getString(1), row.getString(2), row.getBoolean(3)),
+                row -> new Filtered(row.getString(1), row.getString(2), row.getBoolean(3), row.getString(4)),
                 relations,
                 queries);
     }

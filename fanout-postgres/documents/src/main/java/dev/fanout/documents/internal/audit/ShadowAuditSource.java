@@ -75,6 +75,19 @@ public final class ShadowAuditSource implements AuditSource {
     }
 
     private <R> R call(Read<R> read, Predicate<R> lacksRows) throws Exception {
+        // The transaction and its loader each notice once that a table has stopped hiding rows.
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return callOnce(read, lacksRows);
+            } catch (SQLException e) {
+                if (attempt == 3 || !Failures.REPEAT.equals(e.getSQLState())) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private <R> R callOnce(Read<R> read, Predicate<R> lacksRows) throws Exception {
         try (Connection tx = connections.borrowForApplication()) {
             boolean autoCommit = tx.getAutoCommit();
             tx.setAutoCommit(false);

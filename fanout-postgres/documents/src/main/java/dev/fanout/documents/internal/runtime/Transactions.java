@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Prepares a definition's transactions, and fails those from which row-level security hides rows. A hidden row looks like a
@@ -26,6 +27,10 @@ import java.util.concurrent.ConcurrentHashMap;
  * {@linkplain RowPolicies tests} the tables that the transaction has locked, before it commits. Those locks keep the policies
  * from changing between the read and the test. Each transaction needs its own test, because a pooled connection may still
  * have a tenant. The test takes a sample, unless the transaction deletes documents.
+ *
+ * <p>No lock covers a role's rights or a policy's input. If an operator corrects them between a read and its test, the test
+ * passes although the read missed rows. So a transaction also fails, with a serialization failure, if a table stops hiding rows
+ * while it runs.
  */
 public final class Transactions {
 
@@ -34,6 +39,9 @@ public final class Transactions {
 
     /** The tables whose last test found hidden rows, which a smaller sample could miss. */
     private final Set<RowPolicies.Filtered> hiding = ConcurrentHashMap.newKeySet();
+
+    /** Counts the times that a table left {@link #hiding}. */
+    private final AtomicInteger recoveries = new AtomicInteger();
 
     private final Set<Connection> deleting = ConcurrentHashMap.newKeySet();
 
@@ -54,8 +62,10 @@ public final class Transactions {
         }
         Definition checked = definition.copy();
         checked.loader = (ids, tx) -> {
+            int before = recoveries.get();
             Map<String, ?> documents = LoaderCall.run(definition.name, () -> loader.load(ids, tx));
             checkLoaderTables(tx, RowPolicies.QUICK);
+            requireNoRecoverySince(before);
             return documents;
         };
         return checked;
@@ -67,6 +77,7 @@ public final class Transactions {
     }
 
     private <R> R runChecked(Connection tx, OpenDefinition.Work<R> work) throws Exception {
+        int before = recoveries.get();
         boolean needsCheck = DriverModes.begin(
                         tx,
                         sql.get("begin"),
@@ -82,9 +93,16 @@ public final class Transactions {
             } else if (needsCheck) {
                 checkLockedTables(tx, RowPolicies.QUICK);
             }
+            requireNoRecoverySince(before);
             return result;
         } finally {
             deleting.remove(tx);
+        }
+    }
+
+    private void requireNoRecoverySince(int before) throws SQLException {
+        if (recoveries.get() != before) {
+            throw new SQLException("a table stopped hiding rows while it was read", Failures.REPEAT);
         }
     }
 
@@ -135,13 +153,18 @@ public final class Transactions {
             if (!policies.showsAll(table, sample)) {
                 hiding.add(table);
                 filtered.add("table \"" + table.table() + "\" from role " + table.role());
-            } else if (sample == RowPolicies.ALL) {
-                hiding.remove(table);
             }
         }
         if (!filtered.isEmpty()) {
             throw new SQLException(
                     "row-level security can hide rows of " + String.join(", and of ", filtered), Failures.DENIED);
+        }
+        for (RowPolicies.Filtered table : hiding) {
+            if (relations.contains(table.oid())) {
+                // Count first, so that no other transaction sees neither the entry nor the new count.
+                recoveries.incrementAndGet();
+                hiding.remove(table);
+            }
         }
     }
 
