@@ -49,7 +49,10 @@ public record InstanceSpec(
     /** Where an instance starts. */
     public sealed interface Start {
 
-        /** Starts at the tail: the instance receives everything published after its registration, once. */
+        /**
+         * Starts at the tail: the instance receives everything published after its registration, once. While the queue
+         * lags, it also receives the earlier events that the queue has not enqueued yet.
+         */
         record Tail() implements Start {}
 
         /** Starts at the stream's oldest retained record. */

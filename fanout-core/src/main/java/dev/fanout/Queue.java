@@ -161,7 +161,9 @@ public interface Queue {
 
     /**
      * Registers an instance, or updates an existing one. The description is stored and applies on every node to all
-     * events published afterwards. The start position applies only to the first registration.
+     * events published afterwards. It also applies to earlier events that the queue has not enqueued yet, so a narrower
+     * filter can reject an event that was published before this call. The start position applies only to the first
+     * registration.
      *
      * @param instance the instance's description
      * @return whether the instance is new
