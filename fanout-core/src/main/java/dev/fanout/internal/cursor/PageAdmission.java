@@ -50,7 +50,10 @@ record PageAdmission(
         OTHER_ENTITIES,
         /** Those of tenants that have few events in the window. */
         QUIET_TENANTS,
-        /** All, also beyond a batch, because the window's events wait for them. */
+        /**
+         * Records that were skipped earlier, and that must be delivered before events that are already in the window,
+         * because the child keeps the order across entities. They are admitted even if the window holds a full batch.
+         */
         EARLIER,
         NONE,
         /** Those of failing entities too. */

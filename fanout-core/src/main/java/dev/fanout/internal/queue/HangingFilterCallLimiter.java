@@ -5,9 +5,11 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Limits the threads that detached {@link HangIsolatingFilterInvoker} occupy, across the partitions of a queue on this node. The limit
- * applies per registered function, so a function that hangs for every instance does not stop instances that use
- * another. Thread-safe.
+ * Limits the number of threads that hanging filter functions occupy, across the partitions of a queue on this node.
+ *
+ * <p>When a call of a filter function takes too long, {@link HangIsolatingFilterInvoker} stops waiting for it, but the call
+ * keeps its thread until it returns. This class counts those calls, and refuses new ones at a limit. The limit applies per
+ * registered function, so a function that hangs for every instance does not stop instances that use another. Thread-safe.
  */
 final class HangingFilterCallLimiter {
 

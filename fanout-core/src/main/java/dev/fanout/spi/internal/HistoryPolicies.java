@@ -85,13 +85,22 @@ public interface HistoryPolicies {
         return false;
     }
 
-    /** A stored scan. Its position applies to every rule that has at least these {@code latest} streams. */
+    /**
+     * The stored position of a pass over the history, from which the pass resumes after a restart.
+     *
+     * @param latest the {@link Rule#latest()} streams of the rule that the pass applied. A rule that has all of these
+     *     streams keeps at least the same events, and can resume. Any other rule must start from the beginning
+     * @param position the position in the history up to which the pass has examined the events
+     */
     record Scan(Set<Integer> latest, long position) {}
 
     /**
-     * The stored progress of {@link #routes}, under the empty route, and of {@link #prune}.
+     * The stored positions of all passes over the history.
      *
-     * @param horizon the position up to which no further event can commit; no stored scan passes it
+     * @param horizon the position at or below which no open transaction can still commit an event. No stored position
+     *     exceeds it, because a resumed pass would miss such an event
+     * @param scans the position of {@link #prune} for each route. The key that is an empty list holds the position of
+     *     {@link #routes}, which searches for new routes
      */
     record Progress(long horizon, Map<List<Integer>, Scan> scans) {}
 
