@@ -141,6 +141,9 @@ public interface Audits {
      *
      * <p>A long pass repairs the known findings in its first seconds, unless it has more findings than the cap by then.
      *
+     * <p>A repair leaves a counter wrong if the audit does not compare that column, and only events before the entity's
+     * last one raise it. No problem reports that, so let the audit compare such a column.
+     *
      * @param name the audit's name
      * @param cap the most entries to repair, from 1 to {@link Audit#MAX_REPAIRS}
      * @return a pass number, as for {@link #run}

@@ -54,6 +54,9 @@ public interface Rebuilds<T> {
      * repeat this call after a crash. A cancelled rebuild is not resumed, and a new one is refused while its generation
      * is being dropped.
      *
+     * <p>A history window or forced pruning can remove events between this method's check of the history and the
+     * backfill. No problem reports that, so check {@link Status#historyFrom()} after the rebuild.
+     *
      * @param child the child's name
      * @param options the options; none for a rebuild in place
      * @return the rebuild

@@ -48,6 +48,9 @@ public interface Subscriber {
      * Announces that events were missed. Discard or reload everything that was derived from the stream. No event that
      * commits after this call has begun is missed without another gap.
      *
+     * <p>There is no gap for events that a forwarding child discards, or that a database crash unpublishes while the
+     * database's clock is set back. Let cached entries expire to cover those cases.
+     *
      * @param gap the reason
      * @param token the position after the gap
      * @throws Exception to be called again after a backoff; no event is delivered meanwhile

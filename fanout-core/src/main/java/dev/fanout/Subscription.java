@@ -19,6 +19,7 @@ public interface Subscription extends AutoCloseable {
      * to {@link Settings#pollInterval()}. The value grows while the database is unreachable, the subscriber blocks, or
      * events wait for a relay or for a child that feeds the stream. It includes such a child's delay, and also grows while
      * that child is detached or has parked events.
+     * A database crash, or a database clock that is set back, can make the value too low.
      * This method does not query the database.
      *
      * @return the time for which a cache may have been stale

@@ -25,6 +25,17 @@ import org.jspecify.annotations.Nullable;
  * at a tombstone of a newer revision only if the header {@code fanout-revision-of} holds the tombstone's type, which an
  * append from Java sets.
  *
+ * <p>Let an upcaster set the keys that the payload's class computes. Suppose that a constructor computes the field {@code
+ * tax} from {@code amount}, and an upcaster changes only the amount. The Jackson codecs then treat the fields that Jackson
+ * writes but does not read as follows. An upcaster that only renames or moves properties changes none of them.
+ *
+ * <ul>
+ *   <li>An id, a final value that a constructor without parameters sets, and a field that the change does not affect keep
+ *       their stored values.
+ *   <li>With Jackson 2, so does every stored field of a class without a builder.
+ *   <li>Any other field, such as {@code tax}, is computed anew, and the codec warns once.
+ * </ul>
+ *
  * <p>A conversion must be thread-safe, fast, and depend only on the event. If it throws, fanout parks the entity or
  * marks the queue item as dead.
  */

@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Every node that could run the child must report, not only the owners that the new primary knows: it may have lost a
  * takeover. A process that restarts has no evidence, so the child then stays marked.
+ *
+ * <p>The proof has one known gap. The nodes wrongly remove a child's rebuild mark if another node joined only in the lost
+ * commits, delivered events before any surviving node saw it, and then died. Only an audit of the store finds that.
  */
 public final class PromotionWitness {
 

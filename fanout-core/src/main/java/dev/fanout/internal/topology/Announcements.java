@@ -20,9 +20,29 @@ import java.util.stream.Stream;
 /**
  * Writes and reads the entries of {@link Node#children()}. Other classes only collect and compare entries.
  *
- * <p>The entries are a stored format, listed in {@code docs/reference/schema.md}: nodes of different releases MUST agree on them.
+ * <p>The entries are a stored format, in the column {@code node.children}: nodes of different releases MUST agree on them.
  * A new format MUST end with a parenthesis, so that no release shows it as a child. Readers ignore unknown formats, and throw if
  * they cannot parse a value that they were asked for.
+ *
+ * <p>Each entry says something about its node. Capitals stand for fingerprints: 64-bit hashes in hexadecimal.
+ *
+ * <ul>
+ *   <li>{@code child}: It can run the child.
+ *   <li>{@code child@}: It can also write the child's later generations.
+ *   <li>{@code queue(function)}: It has this filter function for the queue's instances.
+ *   <li>{@code ?child(FILTER)}: It declares the child with this filter.
+ *   <li>{@code ?queue/INSTANCE(json)}: It declares the instance with this filter.
+ *   <li>{@code ~child(PT5S)}: It declares a delay that waits to be stored.
+ *   <li>{@code #audit(name)}: It can run the audit.
+ *   <li>{@code #no-reset(child)}: It would refuse to rebuild the child.
+ *   <li>{@code #strict-order(child)}: It declares a strict order for the child.
+ *   <li>{@code #given-up(child reason)}: It has given up a child that no other node can run. The reason is URL-encoded.
+ *   <li>{@code #rate(TARGET 50/s)}: It declares this rate limit.
+ *   <li>{@code #handler(name CODE FILTER application)}: It declares the handler. The application's name may be empty.
+ *   <li>{@code #handler-class(name CLASS)}: It has this class in the handler.
+ *   <li>{@code #placement(even)}: It spreads a child's partitions evenly, if all nodes that can run the child announce this.
+ *   <li>{@code #dead(node:heartbeat)}: It saw another node's heartbeat stay at this count for a lease length.
+ * </ul>
  */
 public final class Announcements {
 

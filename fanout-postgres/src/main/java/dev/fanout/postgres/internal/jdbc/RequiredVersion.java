@@ -23,6 +23,9 @@ import org.slf4j.LoggerFactory;
  * version. The store checks when it opens, after it writes such data, and when its node sees a node join or leave. A
  * check never fails its caller, and never runs in the application's transaction, where its lock would block other
  * transactions until the commit.
+ *
+ * <p>If a process dies between a feature's first write and the check, the version stays too low until the next start, or
+ * until a node joins or leaves. No problem reports that, so an operator should restart the new release before a rollback.
  */
 public final class RequiredVersion {
 
