@@ -16,7 +16,17 @@ import java.util.function.UnaryOperator;
  *
  * <p>While faults are injected, each committed write is checked against a model that is independent of the engine and
  * based on the application's commits ({@link Invariant}). Then the faults stop, and every event must be delivered
- * within a bounded time.
+ * within five virtual minutes. The model checks ordering, exactly-once effects, fencing, delays, the audit equation, and
+ * that each repeat has a recorded cause.
+ *
+ * <p>The database models PostgreSQL's snapshots, row locks, sequences, notifications and loss of asynchronous commits.
+ * Faults include killed and paused nodes, database outages and crashes, lost commit responses, lost notifications, clock
+ * jumps and poison events. A seed selects about a quarter of the optional features ({@link Use}). A quarter of the seeds
+ * combine those with handlers that take up to two seconds per event.
+ *
+ * <p>Some seeds then run further phases. One seed in eight blocks a piece of work and requires a problem in the status,
+ * one in eight has an event that kills its process, and one in eight gives up a failing event. Every second seed checks
+ * the bounds on the repeats and transactions of a slow handler.
  *
  * <pre>{@code
  * Simulation.seeded(42).run();
