@@ -80,7 +80,7 @@ public final class ShadowAuditSource implements AuditSource {
             try {
                 return callOnce(read, lacksRows);
             } catch (SQLException e) {
-                if (attempt == 3 || !Failures.REPEAT.equals(e.getSQLState())) {
+                if (attempt == 3 || !Transactions.isRecovery(e)) {
                     throw e;
                 }
             }

@@ -143,7 +143,7 @@ public final class OpenDefinition {
     }
 
     /**
-     * Runs work in a READ COMMITTED transaction, and again after a lock timeout or a serialization failure. The
+     * Runs work in a READ COMMITTED transaction, and again after a lock timeout or a policy's correction. The
      * rollback releases the tables that a migration may be waiting for, before PostgreSQL would abort the migration as a deadlock.
      */
     public <R> R call(Work<R> work) {
@@ -159,7 +159,7 @@ public final class OpenDefinition {
             try {
                 return pollOnce(work);
             } catch (SqlFailedException e) {
-                if (!("55P03".equals(e.sqlState()) || Failures.REPEAT.equals(e.sqlState()))
+                if (!("55P03".equals(e.sqlState()) || Transactions.isRecovery(e.getCause()))
                         || Thread.currentThread().isInterrupted()
                         || System.nanoTime() - start > LONGEST_LOCK_WAIT.toNanos()) {
                     throw e;

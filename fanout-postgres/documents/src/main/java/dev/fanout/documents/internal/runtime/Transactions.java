@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.StringJoiner;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Prepares a definition's transactions, and fails those from which row-level security hides rows. A hidden row looks like a
@@ -40,7 +41,10 @@ public final class Transactions {
     /** The tables whose last test found hidden rows, which a smaller sample could miss. */
     private final Set<RowPolicies.Filtered> hiding = ConcurrentHashMap.newKeySet();
 
-    /** Counts the times that a table left {@link #hiding}. */
+    /** The oids of the tables that have failed a test, and have not been read successfully since. */
+    private final Set<String> failing = ConcurrentHashMap.newKeySet();
+
+    /** Counts the times that a table left {@link #failing}. */
     private final AtomicInteger recoveries = new AtomicInteger();
 
     private final Set<Connection> deleting = ConcurrentHashMap.newKeySet();
@@ -102,7 +106,20 @@ public final class Transactions {
 
     private void requireNoRecoverySince(int before) throws SQLException {
         if (recoveries.get() != before) {
-            throw new SQLException("a table stopped hiding rows while it was read", Failures.REPEAT);
+            throw new RecoveredException();
+        }
+    }
+
+    /** Returns whether a transaction has failed only because a table stopped hiding rows, and can be repeated at once. */
+    public static boolean isRecovery(@Nullable Throwable failure) {
+        return failure instanceof RecoveredException;
+    }
+
+    private static final class RecoveredException extends SQLException {
+        private static final long serialVersionUID = 1L;
+
+        RecoveredException() {
+            super("a table stopped hiding rows while it was read", "40001");
         }
     }
 
@@ -137,7 +154,7 @@ public final class Transactions {
             List<String> names = new ArrayList<>(definition.unwatched);
             names.addAll(definition.refreshAllOn);
             definition.tables.forEach(table -> names.add(table.name()));
-            requireUnfiltered(tx, Sql.texts(tx, sql.get("find-secured-tables"), names), "", pages);
+            requireUnfiltered(tx, Sql.texts(tx, sql.get("find-secured-tables"), names, !failing.isEmpty()), "", pages);
         }
     }
 
@@ -152,18 +169,21 @@ public final class Transactions {
             int sample = hiding.contains(table) ? RowPolicies.ALL : pages;
             if (!policies.showsAll(table, sample)) {
                 hiding.add(table);
+                failing.add(table.oid());
                 filtered.add("table \"" + table.table() + "\" from role " + table.role());
+            } else if (sample == RowPolicies.ALL) {
+                hiding.remove(table);
             }
         }
         if (!filtered.isEmpty()) {
             throw new SQLException(
                     "row-level security can hide rows of " + String.join(", and of ", filtered), Failures.DENIED);
         }
-        for (RowPolicies.Filtered table : hiding) {
-            if (relations.contains(table.oid())) {
+        for (String table : failing) {
+            if (relations.contains(table)) {
                 // Count first, so that no other transaction sees neither the entry nor the new count.
                 recoveries.incrementAndGet();
-                hiding.remove(table);
+                failing.remove(table);
             }
         }
     }

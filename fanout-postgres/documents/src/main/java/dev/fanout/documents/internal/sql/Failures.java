@@ -20,9 +20,6 @@ public final class Failures {
     /** The SQLSTATE of a missing privilege, and of a read that row-level security would filter. */
     public static final String DENIED = "42501";
 
-    /** The SQLSTATE of a serialization failure: the transaction can be repeated at once. */
-    public static final String REPEAT = "40001";
-
     /** SQLSTATE classes of the connection, the transaction or the server. A later attempt can succeed. */
     private static final Set<String> TRANSIENT = Set.of("08", "25", "40", "53", "55", "57", "58");
 
