@@ -227,13 +227,19 @@ class RowSecurityTest {
         }
     }
 
-    @Test
-    void an_audit_passes_at_once_after_a_correction() throws Exception {
-        execute(POLICY);
-        AuditSource audit = source("connection").auditSource(pool);
+    /** PostgreSQL keeps the policy in the plan that a session has cached for a function, whatever happens to the role. */
+    @ParameterizedTest
+    @CsvSource({
+        "connection, alter role $app bypassrls",
+        "computed, alter role $app bypassrls",
+        "computed, grant pg_monitor to $app"
+    })
+    void an_audit_passes_at_once_after_a_correction(String kind, String correction) throws Exception {
+        execute(POLICY + "create policy everything on item to pg_monitor using (true)");
+        AuditSource audit = source(kind).auditSource(pool);
         assertThatThrownBy(() -> audit.rows(null, 50)).hasMessageContaining("table \"item\"");
 
-        execute("alter role $app bypassrls");
+        execute(correction);
         assertThat(audit.rows(null, 50).items()).hasSize(20);
     }
 

@@ -35,6 +35,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Transactions {
 
+    private static final int MAX_BACKENDS = 1_000;
+
     private final Definition definition;
     private final Sql sql;
 
@@ -46,6 +48,9 @@ public final class Transactions {
 
     /** Counts the times that a table left {@link #failing}. */
     private final AtomicInteger recoveries = new AtomicInteger();
+
+    /** The digest of the roles' rights for which each server process has last discarded its plans. */
+    private final Map<Integer, String> rightsByBackend = new ConcurrentHashMap<>();
 
     private final Set<Connection> deleting = ConcurrentHashMap.newKeySet();
 
@@ -82,13 +87,18 @@ public final class Transactions {
 
     private <R> R runChecked(Connection tx, OpenDefinition.Work<R> work) throws Exception {
         int before = recoveries.get();
-        boolean needsCheck = DriverModes.begin(
+        record Begun(boolean needsCheck, @Nullable String rights, int backend) {}
+        Begun begun = DriverModes.begin(
                         tx,
                         sql.get("begin"),
-                        row -> row.getBoolean(1),
+                        row -> new Begun(row.getBoolean(1), row.getString(2), row.getInt(3)),
                         definition.allowRowSecurity,
                         definition.loader == null ? "15s" : "60s")
                 .get(0);
+        if (begun.rights() != null) {
+            discardOutdatedPlans(tx, begun.backend(), begun.rights());
+        }
+        boolean needsCheck = begun.needsCheck();
         try {
             R result = work.run(tx);
             if (needsCheck && deleting.contains(tx)) {
@@ -101,6 +111,20 @@ public final class Transactions {
             return result;
         } finally {
             deleting.remove(tx);
+        }
+    }
+
+    /**
+     * PostgreSQL does not invalidate a cached plan when a role gets {@code BYPASSRLS} or a membership. The plan then keeps hiding
+     * rows, although the test finds no policy that applies.
+     */
+    private void discardOutdatedPlans(Connection tx, int backend, String rights) throws SQLException {
+        if (!rights.equals(rightsByBackend.get(backend))) {
+            Sql.run(tx, sql.get("discard-plans"));
+            if (rightsByBackend.size() >= MAX_BACKENDS) {
+                rightsByBackend.clear();
+            }
+            rightsByBackend.put(backend, rights);
         }
     }
 

@@ -1,0 +1,2 @@
+-- Makes this session plan its statements and functions again. Prepared statements remain.
+discard plans
