@@ -144,7 +144,7 @@ create table fanout.frontier (
     looked_at    timestamp with time zone not null default now(),
     PRIMARY KEY (lane, no)
 ) with (autovacuum_vacuum_threshold=1000, autovacuum_vacuum_scale_factor=0, vacuum_truncate=off);
-CREATE TRIGGER expire_sequence_check AFTER INSERT ON fanout.frontier FOR EACH ROW WHEN (current_setting('session_replication_role'::text) = 'replica'::text) EXECUTE FUNCTION fanout.expire_sequence_check();
+CREATE TRIGGER expire_sequence_check AFTER INSERT ON fanout.frontier FOR EACH ROW WHEN (current_setting('session_replication_role'::text) = 'replica'::text) EXECUTE FUNCTION fanout.reset_sequence_check();
 
 -- table attachment (V1)
 -- A child attached to a stream. Each attachment has a number of its own, never given again: cursors, gates and parked events hang
@@ -271,6 +271,7 @@ create table fanout.node (
     schema_version integer not null default 15,
     PRIMARY KEY (id)
 ) with (fillfactor=50);
+CREATE TRIGGER expire_sequence_check AFTER INSERT OR DELETE OR UPDATE ON fanout.node FOR EACH ROW WHEN (current_setting('session_replication_role'::text) = 'replica'::text) EXECUTE FUNCTION fanout.reset_sequence_check();
 CREATE TRIGGER refuse_node_after_erasure BEFORE INSERT ON fanout.node FOR EACH ROW WHEN (NOT new.knows_sets) EXECUTE FUNCTION fanout.refuse_node_after_erasure();
 CREATE TRIGGER refuse_node_below_required BEFORE INSERT ON fanout.node FOR EACH ROW EXECUTE FUNCTION fanout.refuse_node_below_required();
 CREATE TRIGGER refuse_old_node BEFORE INSERT ON fanout.node FOR EACH ROW WHEN (NOT new.knows_sets) EXECUTE FUNCTION fanout.refuse_old_node();

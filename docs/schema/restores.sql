@@ -490,18 +490,23 @@ exception when object_not_in_prerequisite_state then
 end
 $function$;
 
--- function expire_sequence_check (V44)
+-- function reset_sequence_check (V46)
 -- Replicated rows leave the sequences behind again, also on a server that has passed the check, as before a move back.
--- The trigger is on frontier, which changes whenever events flow, so that appends do not pay for it.
-CREATE OR REPLACE FUNCTION fanout.expire_sequence_check()
+-- A value that another server has recorded proves nothing, and needs no reset.
+-- setval fails in a read-only transaction, which would stop the replication. The worker's next transaction can write instead.
+CREATE OR REPLACE FUNCTION fanout.reset_sequence_check()
  RETURNS trigger
  LANGUAGE plpgsql
  SECURITY DEFINER
  SET search_path TO 'pg_catalog', 'pg_temp'
 AS $function$
 begin
-    if pg_sequence_last_value('fanout.sequence_check') > 1 then
-        perform setval('fanout.sequence_check', 1);
+    if pg_sequence_last_value('fanout.sequence_check') = fanout.server_stamp() then
+        if current_setting('transaction_read_only')::boolean then
+            perform set_config('default_transaction_read_only', 'off', false);
+        else
+            perform setval('fanout.sequence_check', 1);
+        end if;
     end if;
     return null;
 end

@@ -68,7 +68,7 @@ final class SchemaSnapshot {
         String name = migration.getFileName().toString().replaceAll("^V\\d+__|\\.sql$", "");
         return switch (name) {
             case "outbox_relay_projections", "stable_plans", "cheap_publication", "cheaper_appends" -> "core";
-            case "timeline_fallback", "sequence_check" -> "restores";
+            case "timeline_fallback", "sequence_check", "read_only_replication" -> "restores";
             case "claims", "selective_claims" -> "queues";
             case "operator_requests" -> "rebuild";
             case "erasure_recipients" -> "erasure";

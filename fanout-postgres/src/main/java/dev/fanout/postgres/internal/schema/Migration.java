@@ -74,6 +74,7 @@ record Migration(String version, String script, int checksum) {
         "V43__ordered_batches.sql",
         "V44__sequence_check.sql",
         "V45__pruning_progress.sql",
+        "V46__read_only_replication.sql",
     };
 
     static int count() {

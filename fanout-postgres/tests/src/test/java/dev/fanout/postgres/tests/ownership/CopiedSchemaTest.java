@@ -33,6 +33,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** A restore, a schema-only copy and logical replication have empty tables too, and fanout must not fill them. */
@@ -217,6 +219,45 @@ class CopiedSchemaTest {
             target.execute("drop subscription move");
         }
         assertThat(mails).containsExactly("1", "2", "3");
+    }
+
+    /** With {@code checked}, the target has served appends since its server started, as before a move back. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_read_only_copy_follows_and_refuses_appends_after_the_cut_over(boolean checked) throws Exception {
+        InstalledPostgres.runClient(target, "pg_restore", dump());
+        if (checked) {
+            target.execute("select fanout.may_append()");
+            assertThat(target.number("select last_value - fanout.server_stamp() from fanout.sequence_check"))
+                    .isZero();
+        }
+        source.execute(
+                "create publication events for table app.large, fanout.entity, fanout.event, fanout.frontier, fanout.node"
+                        + " with (publish = 'insert')");
+        source.text("select pg_create_logical_replication_slot('follow', 'pgoutput')");
+        URI address = URI.create(url(source));
+        target.execute("create subscription follow connection 'host=%s port=%d dbname=%s user=%s password=%s'"
+                        .formatted(
+                                address.getHost(), address.getPort(), source.name(), source.user(), source.password())
+                + " publication events with (create_slot = false, copy_data = false, enabled = false)");
+        try (Connection admin = target.connect();
+                Statement statement = admin.createStatement()) {
+            statement.execute("alter database " + target.name() + " set default_transaction_read_only = on");
+            try {
+                statement.execute("alter subscription follow enable");
+                try (Fanout<Connection> fanout = started(source)) {
+                    order(fanout, "3");
+                }
+                source.execute("insert into app.large values (2)");
+                eventually(() -> assertThat(target.number("select count(*) from app.large"))
+                        .isEqualTo(2));
+            } finally {
+                statement.execute("alter database " + target.name() + " reset default_transaction_read_only");
+                statement.execute("drop subscription follow");
+            }
+        }
+        assertThatThrownBy(() -> target.execute("select fanout.emit('asset', '4', 'asset.renamed', '{}')"))
+                .hasStackTraceContaining("sequences are behind their data");
     }
 
     private static DataSource ordinaryRole(TestDatabase database) {
