@@ -193,7 +193,7 @@ public final class Doctor {
 
     /** A kind of fault. Later releases may add constants. */
     public enum Check {
-        /** The role lacks privileges that an appender or a runner needs. */
+        /** The role lacks privileges that an appender or a runner needs, or an object has the wrong owner. */
         RIGHTS,
         /** The server is a standby, or the role's sessions are read-only. */
         STANDBY,

@@ -10,6 +10,9 @@ declare
     c_deadlock constant interval := pg_catalog.current_setting('deadlock_timeout');
     -- MUST be below deadlock_timeout: the server would abort an application's transaction that waits for this one.
     c_budget   constant interval := least(interval '700 milliseconds', c_deadlock * 0.7);
+    c_owner    constant oid := (select c.relowner from pg_catalog.pg_class c where c.oid = '${schema}.outbox'::regclass);
+    v_remedy   text;
+    v_misowned oid[];
     v_order    regclass[];
     v_altered  regclass[];
     v_relation regclass;
@@ -19,15 +22,20 @@ declare
     v_until    timestamptz;
     v_attempts integer := 0;
 begin
-    if not (select pg_catalog.pg_has_role(c.relowner, 'usage') from pg_catalog.pg_class c where c.oid = '${schema}.outbox'::regclass) then
+    if not pg_catalog.pg_has_role(c_owner, 'usage') then
         raise insufficient_privilege using message = 'must be owner of the tables in schema ${name}';
     end if;
+    -- All or none, because a SECURITY DEFINER function needs the objects that it uses.
+    select pg_catalog.string_agg(m.remedy, ' '), pg_catalog.array_agg(m.relation) into v_remedy, v_misowned
+      from (${misowned}
+           ) m
+    having pg_catalog.bool_and(pg_catalog.pg_has_role(m.owner, 'usage'));
     -- A query locks a view before its tables.
     select coalesce(pg_catalog.array_agg(c.oid order by c.relkind <> 'v', c.oid), '{}'),
-           coalesce(pg_catalog.array_agg(c.oid) filter (where c.relname = any (c_altered)), '{}')
+           coalesce(pg_catalog.array_agg(c.oid) filter (where c.relname = any (c_altered) or c.oid = any (v_misowned)), '{}')
       into v_order, v_altered
       from pg_catalog.pg_class c
-     where c.relnamespace = '${schema}'::regnamespace and c.relname = any (c_altered || c_extended);
+     where c.relnamespace = '${schema}'::regnamespace and (c.relname = any (c_altered || c_extended) or c.oid = any (v_misowned));
 
     -- Migration V15 rewrites this table while it holds the locks.
     if ${from} < 15 and 'parked_entity' = any (c_altered) and exists (select from ${schema}.node)
@@ -92,6 +100,15 @@ begin
                 set local enable_seqscan = off;
                 set local enable_bitmapscan = off;
                 set local jit = off;
+                -- New objects must belong to the tables' owner. A function would otherwise fail once this role loses its membership.
+                if pg_catalog.has_schema_privilege(c_owner, '${schema}'::regnamespace::oid, 'create') then
+                    begin
+                        execute coalesce(v_remedy, '');
+                        perform pg_catalog.set_config('role', pg_catalog.pg_get_userbyid(c_owner), true);
+                    exception when insufficient_privilege then
+                        null; -- a membership WITH SET FALSE; the doctor reports the owners
+                    end;
+                end if;
                 execute $fanout_migrations$
 ${migrations}
 $fanout_migrations$;

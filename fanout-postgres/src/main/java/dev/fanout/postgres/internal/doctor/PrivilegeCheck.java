@@ -3,6 +3,7 @@ package dev.fanout.postgres.internal.doctor;
 
 import dev.fanout.postgres.Doctor.Severity;
 import dev.fanout.postgres.internal.jdbc.Statements;
+import dev.fanout.postgres.internal.schema.KnownMigrations;
 import java.sql.SQLException;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -66,6 +67,33 @@ final class PrivilegeCheck {
                     problem(toRun, "a process that calls start()"),
                     "Unless this role only appends, run as the schema's owner:",
                     grants(toRun));
+        }
+        checkOwners(report);
+    }
+
+    private void checkOwners(Report report) throws SQLException {
+        record Misowned(String name, boolean fails, String remedy) {}
+        List<Misowned> objects;
+        try (Database.Session session = database.connect()) {
+            objects = session.query(
+                    KnownMigrations.misownedObjects(database.sql("schema/misowned-objects")),
+                    row -> new Misowned(row.getString("name"), row.getBoolean("fails"), row.getString("remedy")));
+        }
+        String problem = "These objects belong to another role than fanout's tables: "
+                + Report.list(objects.stream().map(Misowned::name).toList()) + ". ";
+        String remedy = "Run as a superuser, or as a member of both roles:\n"
+                + objects.stream().map(Misowned::remedy).collect(Collectors.joining("\n"));
+        if (objects.stream().anyMatch(Misowned::fails)) {
+            report.add(
+                    Severity.ERROR,
+                    problem
+                            + "That role lacks the owner's privileges, so appends can fail after the server's next restart.",
+                    remedy);
+        } else if (!objects.isEmpty()) {
+            report.advise(
+                    Severity.WARNING,
+                    problem + "Appends can fail once that role loses the owner's privileges.",
+                    remedy);
         }
     }
 

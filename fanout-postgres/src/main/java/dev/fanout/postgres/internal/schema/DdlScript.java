@@ -91,6 +91,7 @@ public final class DdlScript {
                 .replace("${altered}", locks.altered())
                 .replace("${extended}", locks.extended())
                 .replace("${patience}", Long.toString(patience.toSeconds()))
+                .replace("${misowned}", KnownMigrations.misownedObjects(statements.get("schema/misowned-objects")))
                 .replace("${level}", blockerLevel)
                 .replace("${migrations}", migrations(from));
     }
