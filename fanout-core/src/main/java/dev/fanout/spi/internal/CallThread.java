@@ -30,6 +30,9 @@ public final class CallThread extends Thread {
             Pattern.compile("java\\.nio\\.channels\\.spi\\.|sun\\.nio\\.ch\\.\\w+ChannelImpl#"
                     + "|java\\.util\\.concurrent\\.(\\w+#close|SubmissionPublisher#offer)");
 
+    /** These set the flag when they swallow a failed write. A lock that they wait for sets it too, but drops nothing. */
+    private static final Pattern DROPS_OUTPUT = Pattern.compile("java\\.io\\.Print(Stream|Writer)#");
+
     private volatile Interrupt interrupt = Interrupt.NONE;
 
     /** Creates a thread, which the caller starts. */
@@ -83,7 +86,9 @@ public final class CallThread extends Thread {
                         .toList());
         Predicate<StackTraceElement> isJdk = frame -> "java.base".equals(frame.getModuleName());
         return isIn(UNINTERRUPTIBLE, stack.stream())
-                || (isJdk.test(stack.get(0)) && !isIn(DROPS_WORK, stack.stream().takeWhile(isJdk)));
+                || (isJdk.test(stack.get(0))
+                        && !isIn(DROPS_OUTPUT, stack.stream().limit(1))
+                        && !isIn(DROPS_WORK, stack.stream().takeWhile(isJdk)));
     }
 
     private static boolean isIn(Pattern code, Stream<StackTraceElement> frames) {

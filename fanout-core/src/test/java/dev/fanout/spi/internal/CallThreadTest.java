@@ -1,11 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spi.internal;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Named.named;
 
+import java.io.ByteArrayOutputStream;
+import java.io.PipedInputStream;
+import java.io.PipedOutputStream;
+import java.io.PipedReader;
+import java.io.PipedWriter;
+import java.io.PrintStream;
+import java.io.PrintWriter;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -53,6 +61,11 @@ class CallThreadTest {
                     onceWaiting(() -> future.complete(true));
                     future.join();
                 }),
+                named("printing into a buffer", () -> {
+                    PrintStream out = new PrintStream(new ByteArrayOutputStream(), true, UTF_8);
+                    out.println("row");
+                    assertThat(out.checkError()).isFalse();
+                }),
                 named("a phaser", () -> {
                     Phaser phaser = new Phaser(2);
                     onceWaiting(phaser::arrive);
@@ -93,6 +106,16 @@ class CallThreadTest {
                         publisher.submit(1);
                         assertThat(publisher.offer(2, 30, SECONDS, null)).isNegative();
                     }
+                }),
+                named("prints bytes into a full pipe", () -> {
+                    PipedInputStream pipe = new PipedInputStream(1);
+                    new PrintStream(new PipedOutputStream(pipe), true, UTF_8).println("row");
+                    assertThat(pipe.available()).isOne();
+                }),
+                named("prints text into a full pipe", () -> {
+                    PipedReader pipe = new PipedReader(1);
+                    new PrintWriter(new PipedWriter(pipe)).println("row");
+                    assertThat(pipe.read()).isEqualTo('r');
                 }),
                 named("loses its channel", () -> {
                     Pipe pipe = Pipe.open();
