@@ -19,8 +19,13 @@ import jakarta.persistence.Table;
 import jakarta.persistence.Version;
 import java.math.BigDecimal;
 import java.sql.Date;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.hibernate.Interceptor;
 import org.hibernate.Session;
@@ -33,6 +38,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.data.annotation.LastModifiedDate;
+import org.springframework.data.auditing.AuditingHandler;
+import org.springframework.data.jpa.domain.support.AuditingEntityListener;
+import org.springframework.data.jpa.mapping.JpaMetamodelMappingContext;
+import org.springframework.data.mapping.context.PersistentEntities;
 import org.springframework.transaction.annotation.Propagation;
 
 /** The flush before an append changes nothing that the application's transaction stores. */
@@ -120,6 +130,38 @@ class FlushedMappingsTest {
     @EntityListeners(Totals.class)
     static class CartWithListener extends Cart {}
 
+    @Entity(name = "AuditedCart")
+    @Table(name = "cart")
+    @EntityListeners(Auditing.class)
+    static class AuditedCart extends Cart {
+        @LastModifiedDate
+        Instant modified;
+    }
+
+    /** Spring Data's listener, configured as {@code @EnableJpaAuditing} does. */
+    static class Auditing extends AuditingEntityListener {
+        @Override
+        @PreUpdate
+        public void touchForUpdate(Object cart) {
+            var mappings = new JpaMetamodelMappingContext(Set.of(runner.metamodel()));
+            mappings.getRequiredPersistentEntity(AuditedCart.class);
+            setAuditingHandler(() -> new AuditingHandler(PersistentEntities.of(mappings)));
+            super.touchForUpdate(cart);
+        }
+    }
+
+    @Entity(name = "StampedCart")
+    @Table(name = "cart")
+    static class StampedCart extends Cart {
+        LocalDateTime modified;
+
+        @PreUpdate
+        void updating() {
+            modified = LocalDateTime.now(ZoneOffset.ofHours(9));
+            total = sum();
+        }
+    }
+
     static class Totals implements Interceptor {
         @PreUpdate
         void updating(Cart cart) {
@@ -146,7 +188,7 @@ class FlushedMappingsTest {
         database.execute("""
                 create table voucher (id numeric); create table posting (id int, voucher numeric);
                 create table workday (id date); create table shift (id int, workday date);
-                create table cart (id int, version int, total int, note text); create table line (id int, cents int, cart int)
+                create table cart (id int, version int, total int, note text, modified timestamptz); create table line (id int, cents int, cart int)
                 """);
     }
 
@@ -175,11 +217,34 @@ class FlushedMappingsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(classes = {CartWithCallback.class, CartWithListener.class})
+    @ValueSource(classes = {CartWithCallback.class, CartWithListener.class, StampedCart.class})
     void a_callback_sees_a_change_after_the_publication(Class<? extends Cart> type) {
         request(app -> changeLineAfterPublishing(app, type));
 
         assertThat(database.number("select total from cart")).isEqualTo(7);
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {AuditedCart.class, StampedCart.class})
+    void the_version_after_a_publication_is_the_stored_one(Class<? extends Cart> type) {
+        AtomicInteger returned = new AtomicInteger();
+        runner.application(WorkloadRunner.Shared.class, 1, true, (app, n) -> {})
+                .withUserConfiguration(FollowUps.Handlers.class)
+                .run(context -> {
+                    Workload app = context.getBean(Workload.class);
+                    for (int edit = 1; edit <= 5; edit++) {
+                        app.within(Propagation.REQUIRED, () -> {
+                            Cart cart = app.entities.find(type, 1);
+                            cart.note.text += "x";
+                            publish(app);
+                            returned.set(cart.version);
+                        });
+                        assertThat(database.number("select version from cart")).isEqualTo(returned.get());
+                    }
+                });
+
+        assertThat(database.text("select note from cart where modified is not null"))
+                .isEqualTo("xxxxx");
     }
 
     @Test

@@ -16,6 +16,7 @@ import dev.fanout.spring.boot.autoconfigure.FanoutTransactionAutoConfiguration;
 import dev.fanout.testkit.TestDatabase;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.metamodel.Metamodel;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -101,6 +102,10 @@ final class WorkloadRunner implements AutoCloseable {
         hibernate.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
         hibernate.setPackagesToScan(Account.class.getPackageName());
         hibernate.afterPropertiesSet();
+    }
+
+    Metamodel metamodel() {
+        return hibernate.getObject().getMetamodel();
     }
 
     ApplicationContextRunner application(
