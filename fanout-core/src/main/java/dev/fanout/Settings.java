@@ -39,7 +39,7 @@ public final class Settings implements Cloneable {
     private Duration streamRetention = Duration.ofDays(7);
     private Duration retentionFloor = Duration.ofHours(1);
     private Duration historyRetention = Duration.ZERO;
-    private long memoryBytes = 256L << 20;
+    private long memoryBytes = Math.min(256L << 20, Runtime.getRuntime().maxMemory() / 8);
 
     private Settings() {}
 
@@ -559,8 +559,8 @@ public final class Settings implements Cloneable {
     }
 
     /**
-     * {@return how many bytes of records a node keeps in memory, for all children together} The default is 256 MiB,
-     * enough for 60 cursors with full batches.
+     * {@return how many bytes of records a node keeps in memory, for all children together} The default is an eighth of
+     * the maximum heap, and at most 256 MiB, which is enough for 60 cursors with full batches.
      *
      * <p>One sixteenth caches records that the node's relay published or that several cursors read. The rest is divided
      * evenly among all partitions of the children that the node can run. If a share is less than {@link #slabBytes()},

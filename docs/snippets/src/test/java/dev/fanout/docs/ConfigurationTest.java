@@ -62,9 +62,13 @@ class ConfigurationTest {
         assertDefaults(
                 Settings.defaults(),
                 options(Settings.class).stream()
-                        .filter(option -> !option.equals("batchBytes"))
+                        .filter(option -> !option.equals("batchBytes") && !option.equals("memoryBytes"))
                         .toArray(String[]::new));
         assertThat(documented(Settings.class)).containsEntry("batchBytes", "a fifth of the maximum heap");
+        assertThat(documented(Settings.class))
+                .containsEntry("memoryBytes", "an eighth of the maximum heap, at most 256 MiB");
+        assertThat(Settings.defaults().memoryBytes())
+                .isEqualTo(Math.min(256L << 20, Runtime.getRuntime().maxMemory() / 8));
         assertThat(Settings.defaults().batchBytes())
                 .isEqualTo(Runtime.getRuntime().maxMemory() / 5);
     }

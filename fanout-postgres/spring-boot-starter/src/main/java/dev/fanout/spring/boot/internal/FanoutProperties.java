@@ -56,7 +56,8 @@ import org.springframework.util.unit.DataSize;
  * @param retentionFloor Shortest retention that a stream may declare. Lower it only in tests.
  * @param historyRetention Age at which events that no projection needs for a rebuild are pruned from the history. Zero turns
  *     pruning off.
- * @param memoryBytes Maximum size of the events that a node keeps in memory for all children.
+ * @param memoryBytes Maximum size of the events that a node keeps in memory for all children. By default an eighth
+ *     of the maximum heap, and at most 256MB.
  * @param lag Thresholds that classify a lag.
  */
 @ConfigurationProperties("fanout")
@@ -98,7 +99,7 @@ public record FanoutProperties(
         @DefaultValue("7d") Duration streamRetention,
         @DefaultValue("1h") Duration retentionFloor,
         @DefaultValue("0s") Duration historyRetention,
-        @DefaultValue("256MB") DataSize memoryBytes,
+        @Nullable DataSize memoryBytes,
         @DefaultValue Lag lag) {
 
     /** Merges the spellings of each name. */
