@@ -353,6 +353,9 @@ public final class ChildSpec<T> {
         }
         if (isTyped()) {
             handlers.check(name, filter, codec);
+            streams.stream()
+                    .filter(one -> one.name().equals(stream))
+                    .forEach(one -> handlers.checkDeletions(name, one));
         }
     }
 

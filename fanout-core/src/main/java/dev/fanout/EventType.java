@@ -27,7 +27,11 @@ public final class EventType<P> {
     private final Class<P> payloadClass;
     private final boolean deletion;
 
-    private EventType(String name, Class<P> payloadClass, boolean deletion) {
+    /** The argument of {@link #deletionOf}, if that has created this type. */
+    private final @Nullable String entityType;
+
+    private EventType(String name, Class<P> payloadClass, boolean deletion, @Nullable String entityType) {
+        this.entityType = entityType;
         this.name = Names.checkPrintable("event type", name);
         this.payloadClass = Objects.requireNonNull(payloadClass, "payloadClass");
         this.deletion = deletion;
@@ -51,7 +55,7 @@ public final class EventType<P> {
      * @throws IllegalArgumentException if the name is invalid or a pattern, or the class is primitive
      */
     public static <P> EventType<P> of(String name, Class<P> payloadClass) {
-        return new EventType<>(name, payloadClass, false);
+        return new EventType<>(name, payloadClass, false, null);
     }
 
     /**
@@ -64,7 +68,7 @@ public final class EventType<P> {
      * @throws IllegalArgumentException as {@link #of} does
      */
     public static <P> EventType<P> deletion(String name, Class<P> payloadClass) {
-        return new EventType<>(name, payloadClass, true);
+        return new EventType<>(name, payloadClass, true, null);
     }
 
     /**
@@ -75,7 +79,8 @@ public final class EventType<P> {
      * @throws IllegalArgumentException if the name is invalid
      */
     public static EventType<Void> deletionOf(String entityType) {
-        return deletion(Names.checkPrintable("entity type", entityType) + ".deleted", Void.class);
+        return new EventType<>(
+                Names.checkPrintable("entity type", entityType) + ".deleted", Void.class, true, entityType);
     }
 
     /** {@return the stored name} */
@@ -112,6 +117,11 @@ public final class EventType<P> {
                     + "'; call matches(event) first, because an erasure passes every filter");
         }
         return payloadClass == Void.class ? null : event.payload().as(payloadClass);
+    }
+
+    @Nullable
+    String entityType() {
+        return entityType;
     }
 
     boolean isDeletion() {

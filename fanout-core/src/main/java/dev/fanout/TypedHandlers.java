@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * The handlers of {@link ChildSpec#on}, and the filter and projection that follow from them. Plain handlers are kept as
@@ -62,6 +63,25 @@ record TypedHandlers<T>(
             } catch (CodecException failure) {
                 throw new StartRefusedException(
                         subject + "cannot read '" + type + "': " + failure.getMessage(), failure);
+            }
+        }
+    }
+
+    /** Only warns, because an append can publish an entity of any type to a stream. */
+    void checkDeletions(String child, StreamSpec stream) {
+        for (Route<?, T> route : routes) {
+            String entityType = route.type().entityType();
+            if (entityType != null
+                    && !stream.entityTypes().isEmpty()
+                    && !stream.entityTypes().contains(entityType)) {
+                LoggerFactory.getLogger(ChildSpec.class)
+                        .warn(
+                                "child '{}' handles deletionOf(\"{}\"), but stream '{}' has only the entity types {}, so the handler"
+                                        + " may never be called. Pass the entity type, not an event type or a table's name",
+                                child,
+                                entityType,
+                                stream.name(),
+                                stream.entityTypes());
             }
         }
     }

@@ -36,16 +36,22 @@ class UpcastingPageTest {
                         }));
         // snippet: upcasters
         builder.upcaster(Upcaster.rename("order.created", 1, "order.placed", 1));
-        builder.upcaster(Upcaster.ofMap("order.placed", 1, order -> order.put("currency", "EUR")));
-        builder.upcaster(Upcaster.ofMap("order.placed", 2, order -> order.put("total", order.remove("sum"))));
+        builder.upcaster(Upcaster.ofMap("order.placed", 1, old -> old.putIfAbsent("currency", "EUR")));
+        builder.upcaster(Upcaster.ofMap("order.placed", 2, old -> old.putIfAbsent("total", old.remove("sum"))));
         // end
         try (Fanout<Connection> fanout = builder.build()) {
             fanout.start();
             fanout.inTransaction(tx ->
                     fanout.append(tx, Append.to("order", "1").event("order.created", Map.of("sum", 5))));
+            fanout.inTransaction(tx -> fanout.append(
+                    tx,
+                    Append.to("order", "2")
+                            .event("order.placed", Map.of("total", 6))
+                            .revision(1)));
             Drained.await(fanout, Duration.ofSeconds(30));
 
-            assertThat(seen).containsExactly("order.placed 3 {\"currency\":\"EUR\",\"total\":5}");
+            assertThat(seen).hasSize(2).first().isEqualTo("order.placed 3 {\"currency\":\"EUR\",\"total\":5}");
+            assertThat(seen.get(1)).contains("\"total\":6");
         }
     }
 }

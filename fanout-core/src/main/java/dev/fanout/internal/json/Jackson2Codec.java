@@ -2,6 +2,7 @@
 package dev.fanout.internal.json;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -36,6 +37,10 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
     private final Map<Type, Optional<String>> lostOnRead = new ConcurrentHashMap<>();
     private final RoundTripCheck roundTrips =
             new RoundTripCheck(this::write, this::decode, type -> new Jackson2DecodeCheck(mapper()).problem(type));
+
+    private final RenamedPropertyCheck renames =
+            new RenamedPropertyCheck(this::writeWithNulls, json -> decode(json, Map.class));
+    private volatile @Nullable ObjectMapper withNulls;
 
     /** Creates a codec with its own mapper and the modules found on the class path. */
     public Jackson2Codec() {
@@ -127,9 +132,27 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
         return json;
     }
 
+    private String writeWithNulls(Object value) {
+        ObjectMapper writer = withNulls;
+        if (writer == null) {
+            JsonInclude.Include values = mapper.getSerializationConfig()
+                    .getDefaultPropertyInclusion()
+                    .getValueInclusion();
+            writer = values == JsonInclude.Include.ALWAYS || values == JsonInclude.Include.USE_DEFAULTS
+                    ? mapper
+                    : new MapperCopy(mapper).setDefaultPropertyInclusion(JsonInclude.Include.ALWAYS);
+            withNulls = writer;
+        }
+        return write(writer, value);
+    }
+
     private String write(@Nullable Object value) {
+        return write(mapper, value);
+    }
+
+    private static String write(ObjectMapper writer, @Nullable Object value) {
         try {
-            return mapper.writeValueAsString(value);
+            return writer.writeValueAsString(value);
         } catch (JsonProcessingException failure) {
             throw JacksonExceptionRedactor.wrap("it can't be written as JSON", failure);
         }
@@ -156,7 +179,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
     public <P> @Nullable P decode(String json, Class<P> type) {
         refuseLostFields(json, type);
         try {
-            return mapper.readValue(json, type);
+            return renames.check(json, mapper.readValue(json, type));
         } catch (JsonProcessingException failure) {
             throw JacksonExceptionRedactor.wrap("JSON does not fit " + type.getName(), failure);
         }
@@ -166,7 +189,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
     public @Nullable Object decodeGeneric(String json, Type type) {
         refuseLostFields(json, type);
         try {
-            return mapper.readValue(json, mapper.constructType(type));
+            return renames.check(json, mapper.readValue(json, mapper.constructType(type)));
         } catch (JsonProcessingException failure) {
             throw JacksonExceptionRedactor.wrap("JSON does not fit " + type.getTypeName(), failure);
         }

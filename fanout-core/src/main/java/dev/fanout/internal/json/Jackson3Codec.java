@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.json;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.fanout.Codec;
 import dev.fanout.CodecException;
 import java.lang.reflect.Type;
@@ -35,6 +36,10 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
     private final Set<String> reported = ConcurrentHashMap.newKeySet();
     private final RoundTripCheck roundTrips =
             new RoundTripCheck(this::write, this::decode, type -> new Jackson3DecodeCheck(mapper()).problem(type));
+
+    private final RenamedPropertyCheck renames =
+            new RenamedPropertyCheck(this::writeWithNulls, json -> decode(json, Map.class));
+    private volatile @Nullable ObjectMapper withNulls;
 
     /** Creates a codec with its own mapper and the modules found on the class path. */
     public Jackson3Codec() {
@@ -88,6 +93,21 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
         return json;
     }
 
+    private String writeWithNulls(Object value) {
+        ObjectMapper writer = withNulls;
+        if (writer == null) {
+            JsonInclude.Include values =
+                    mapper.serializationConfig().getDefaultPropertyInclusion().getValueInclusion();
+            writer = values == JsonInclude.Include.ALWAYS || values == JsonInclude.Include.USE_DEFAULTS
+                    ? mapper
+                    : mapper.rebuild()
+                            .changeDefaultPropertyInclusion(any -> JsonInclude.Value.empty())
+                            .build();
+            withNulls = writer;
+        }
+        return writer.writeValueAsString(value);
+    }
+
     private String write(@Nullable Object value) {
         try {
             return mapper.writeValueAsString(value);
@@ -117,7 +137,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
     public <P> @Nullable P decode(String json, Class<P> type) {
         refuseLostFields(json, type);
         try {
-            return mapper.readValue(json, type);
+            return renames.check(json, mapper.readValue(json, type));
         } catch (JacksonException failure) {
             throw JacksonExceptionRedactor.wrap("JSON does not fit " + type.getName(), failure);
         }
@@ -127,7 +147,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
     public @Nullable Object decodeGeneric(String json, Type type) {
         refuseLostFields(json, type);
         try {
-            return mapper.readValue(json, mapper.constructType(type));
+            return renames.check(json, mapper.readValue(json, mapper.constructType(type)));
         } catch (JacksonException failure) {
             throw JacksonExceptionRedactor.wrap("JSON does not fit " + type.getTypeName(), failure);
         }

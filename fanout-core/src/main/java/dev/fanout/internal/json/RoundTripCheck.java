@@ -31,6 +31,7 @@ final class RoundTripCheck {
     private final Function<Object, String> encoder;
     private final BiFunction<String, Class<?>, @Nullable Object> decoder;
     private final TypeInfoCheck typeInfo;
+    private final ScalarCheck scalars;
     private final Map<Class<?>, BeanShape> shapes = new ConcurrentHashMap<>();
     private final Set<Field> reported = ConcurrentHashMap.newKeySet();
 
@@ -44,6 +45,7 @@ final class RoundTripCheck {
         this.encoder = encoder;
         this.decoder = decoder;
         this.typeInfo = new TypeInfoCheck(decodeProblem, this::decodes);
+        this.scalars = new ScalarCheck(encoder, decoder);
     }
 
     /** Adds a class that Jackson writes as a bean. Objects of other classes are not inspected. */
@@ -58,13 +60,17 @@ final class RoundTripCheck {
     }
 
     private void visit(@Nullable Object value, @Nullable Object payload, Set<Object> visited) {
-        if (value == null) {
+        if (value == null || payload == null) {
             return;
         }
         BeanShape shape = shapes.get(value.getClass());
         if (shape == null) {
+            scalars.check(value, payload);
             Collection<?> elements = elements(value);
             if (!elements.isEmpty() && visited.add(value)) {
+                if (value instanceof Map<?, ?> map) {
+                    map.keySet().forEach(key -> scalars.check(key, payload));
+                }
                 elements.forEach(element -> visit(element, payload, visited));
             }
             return;

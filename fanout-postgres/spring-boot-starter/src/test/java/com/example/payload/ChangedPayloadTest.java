@@ -49,8 +49,8 @@ class ChangedPayloadTest {
         @Bean
         Upcaster orderPlacedRevision2() {
             return Upcaster.ofMap("order.placed", 1, order -> {
-                order.put("quantity", 1);
-                order.put("product", order.remove("item"));
+                order.putIfAbsent("quantity", 1);
+                order.putIfAbsent("product", order.remove("item"));
             });
         }
         // end

@@ -73,6 +73,27 @@ class TypedEventsTest {
     }
 
     @Test
+    void a_deletion_of_no_entity_type_of_the_stream_causes_a_warning() {
+        try (Warnings warnings = new Warnings()) {
+            Fanout.builder(PostgresStore.of(pool)).stream("orders", s -> s.entities("order"))
+                    .child(
+                            "view",
+                            c -> c.of("orders")
+                                    .on(DELETED, (none, event) -> {})
+                                    .on(EventType.deletion("basket.deleted", Void.class), (none, event) -> {})
+                                    .on(EventType.deletionOf("order.deleted"), (none, event) -> {}))
+                    .build()
+                    .close();
+
+            assertThat(warnings.lines())
+                    .filteredOn(line -> line.contains("deletionOf"))
+                    .singleElement()
+                    .asString()
+                    .contains("deletionOf(\"order.deleted\")", "[order]");
+        }
+    }
+
+    @Test
     @Tag("sample")
     void events_and_tombstones_reach_the_handler_of_their_type() throws Exception {
         var fanout = start(mail(c -> both(c).on(CANCELLED, (order, event) -> seen.add(order.email() + event.deleted()))

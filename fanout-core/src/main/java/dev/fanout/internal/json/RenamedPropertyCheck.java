@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.json;
+
+import dev.fanout.spi.internal.DeliveryScope;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Warns once of a class whose stored payload lacks a property and has an unknown one, as after a rename without an upcaster.
+ * Old payloads come first, in a backlog and in a rebuild. So it compares the first of each, and then a sample. Thread-safe.
+ */
+final class RenamedPropertyCheck {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RenamedPropertyCheck.class);
+    private static final int FIRST = 16;
+    private static final int SAMPLE = 1_024;
+
+    private final Function<Object, String> encoder;
+    private final Function<String, @Nullable Object> parser;
+
+    /** The live and the replayed payloads of each class. */
+    private final Map<Class<?>, AtomicIntegerArray> counts = new ConcurrentHashMap<>();
+
+    private final Set<Class<?>> finished = ConcurrentHashMap.newKeySet();
+
+    /** The encoder MUST write null values. The parser returns maps, lists and scalars. */
+    RenamedPropertyCheck(Function<Object, String> encoder, Function<String, @Nullable Object> parser) {
+        this.encoder = encoder;
+        this.parser = parser;
+    }
+
+    /** Returns the value that was decoded from the JSON. */
+    <P> @Nullable P check(String json, @Nullable P value) {
+        if (value == null || value instanceof Map || !json.startsWith("{")) {
+            return value;
+        }
+        Class<?> type = value.getClass();
+        int count = counts.computeIfAbsent(type, first -> new AtomicIntegerArray(2))
+                .getAndIncrement(DeliveryScope.isReplay() ? 1 : 0);
+        if ((count % SAMPLE == 0 || (count > 0 && count < FIRST)) && !finished.contains(type)) {
+            try {
+                compare(type, parser.apply(json), parser.apply(encoder.apply(value)));
+            } catch (RuntimeException onlyForReading) {
+                finished.add(type);
+            }
+        }
+        return value;
+    }
+
+    private void compare(Class<?> type, @Nullable Object stored, @Nullable Object decoded) {
+        if (stored instanceof List<?> before
+                && decoded instanceof List<?> after
+                && !before.isEmpty()
+                && !after.isEmpty()) {
+            compare(type, before.get(0), after.get(0));
+        } else if (stored instanceof Map<?, ?> before && decoded instanceof Map<?, ?> after) {
+            List<Object> absent = new ArrayList<>();
+            after.forEach((name, value) -> {
+                if (before.containsKey(name)) {
+                    compare(type, before.get(name), value);
+                } else if (RoundTripCheck.isEmpty(value)) {
+                    absent.add(name);
+                }
+            });
+            // An alias or a creator has read a value that arrived under another name.
+            long unknown = before.entrySet().stream()
+                    .filter(one -> !after.containsKey(one.getKey()) && !RoundTripCheck.isEmpty(one.getValue()))
+                    .filter(one -> after.entrySet().stream()
+                            .noneMatch(other -> !before.containsKey(other.getKey())
+                                    && one.getValue().equals(other.getValue())))
+                    .count();
+            if (!absent.isEmpty() && unknown > 0 && finished.add(type)) {
+                LOG.warn(
+                        "A stored payload of {} lacks the properties {}, and has others that the class does not read. If you have"
+                                + " renamed a property, its values arrive empty: add an upcaster or @JsonAlias, and rebuild",
+                        type.getName(),
+                        absent);
+            }
+        }
+    }
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.json;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonValue;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.fanout.Codec;
+import dev.fanout.CodecException;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.sql.Date;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Values that would arrive changed are refused or reported. */
+class ChangedValuesTest {
+
+    enum Reason {
+        NO_FUNDS,
+        FRAUD,
+        EXPIRED;
+
+        @Override
+        public String toString() {
+            return this == EXPIRED ? "Expired" : "Declined";
+        }
+    }
+
+    enum Code {
+        FIRST,
+        SECOND;
+
+        @JsonValue
+        String code() {
+            return "same";
+        }
+    }
+
+    record Declined(Reason reason) {}
+
+    record Numbered(
+            @JsonFormat(shape = JsonFormat.Shape.NUMBER) Reason reason) {}
+
+    record Lent(Date due) {}
+
+    record Loan(String id, String dueOn) {}
+
+    record Loans(List<Loan> loans) {}
+
+    record Aliased(@JsonAlias("due") String dueOn, String note) {}
+
+    static List<Codec> codecs() {
+        return List.of(
+                new Jackson2Codec(),
+                new Jackson3Codec(),
+                new Jackson2Codec(new ObjectMapper()
+                        .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                        .setDefaultPropertyInclusion(JsonInclude.Include.NON_NULL)),
+                new Jackson3Codec(JsonMapper.builder()
+                        .changeDefaultPropertyInclusion(any -> any.withValueInclusion(JsonInclude.Include.NON_NULL))
+                        .build()));
+    }
+
+    @Test
+    void a_constant_that_would_arrive_as_another_is_refused() {
+        Codec codec = new Jackson3Codec();
+
+        for (Object payload : List.of(new Declined(Reason.FRAUD), List.of(Reason.FRAUD), Map.of(Reason.FRAUD, 1))) {
+            assertThatThrownBy(() -> codec.encode(payload))
+                    .isInstanceOf(CodecException.class)
+                    .hasMessageContainingAll("FRAUD would arrive as NO_FUNDS", "@JsonProperty");
+        }
+        for (Object payload :
+                List.of(new Declined(Reason.NO_FUNDS), new Declined(Reason.EXPIRED), new Numbered(Reason.FRAUD))) {
+            assertThat(codec.decode(codec.encode(payload), payload.getClass())).isEqualTo(payload);
+        }
+        assertThat(new Jackson2Codec().encode(new Declined(Reason.FRAUD))).contains("FRAUD");
+    }
+
+    @ParameterizedTest
+    @MethodSource("codecs")
+    void a_shared_json_value_is_refused(Codec codec) {
+        assertThatThrownBy(() -> codec.encode(List.of(Code.FIRST, Code.SECOND)))
+                .hasMessageContaining("SECOND would arrive as FIRST");
+    }
+
+    @ParameterizedTest
+    @MethodSource("codecs")
+    void a_jdbc_date_causes_one_warning(Codec codec) {
+        Lent lent = new Lent(Date.valueOf("2027-03-01"));
+
+        assertThat(log(() -> codec.encode(lent))).contains("WARN", "Lent", "LocalDate");
+        assertThat(log(() -> codec.encode(lent))).isEmpty();
+    }
+
+    @ParameterizedTest
+    @MethodSource("codecs")
+    void a_renamed_property_causes_one_warning(Codec codec) {
+        String old = "{\"id\":\"7\",\"due\":\"2027-03-01\"}";
+
+        assertThat(log(() -> codec.decode(old, Loan.class)))
+                .contains("WARN", "Loan", "dueOn", "upcaster")
+                .doesNotContain("2027");
+        assertThat(log(() -> codec.decode(old, Loan.class))).isEmpty();
+        assertThat(log(() -> codec.decode("{\"loans\":[" + old + "]}", Loans.class)))
+                .contains("Loans", "dueOn");
+    }
+
+    @ParameterizedTest
+    @MethodSource("codecs")
+    void an_added_removed_or_aliased_property_causes_no_warning(Codec codec) {
+        assertThat(log(() -> {
+                    codec.decode("{\"id\":\"7\"}", Loan.class);
+                    codec.decode("{\"id\":\"7\",\"dueOn\":null,\"note\":\"x\"}", Loan.class);
+                    codec.decode("{\"due\":\"2027-03-01\"}", Aliased.class);
+                }))
+                .isEmpty();
+    }
+
+    private static String log(Runnable action) {
+        PrintStream original = System.err;
+        ByteArrayOutputStream log = new ByteArrayOutputStream();
+        System.setErr(new PrintStream(log, true, UTF_8));
+        try {
+            action.run();
+        } finally {
+            System.setErr(original);
+        }
+        return String.join(
+                "\n",
+                log.toString(UTF_8)
+                        .lines()
+                        .filter(line -> line.contains("ValuesTest$"))
+                        .toList());
+    }
+}
