@@ -72,6 +72,14 @@ public interface Platform {
     }
 
     /**
+     * Gives the threads of later tasks the inheritable thread-local values that the calling thread has now. The engine calls
+     * this when it starts. The default does nothing.
+     *
+     * @since 0.10.0
+     */
+    default void inheritFromCaller() {}
+
+    /**
      * Returns a random number, independent of those generated in other processes.
      *
      * @return 64 random bits

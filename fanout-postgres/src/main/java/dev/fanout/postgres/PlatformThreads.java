@@ -2,16 +2,26 @@
 package dev.fanout.postgres;
 
 import dev.fanout.spi.internal.CallThread;
+import dev.fanout.spi.internal.FanoutThread;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Creates and tracks the threads of one platform, so that shutdown can join them. An executor reports termination while
  * its last thread is still exiting, which an application's leak detector would notice.
+ *
+ * <p>A thread takes its inheritable thread-local values and its priority from the thread that constructs it, and any request
+ * can cause a new worker. So one <em>parent</em> thread, which runs no other code, constructs them all.
  */
 final class PlatformThreads implements ThreadFactory {
 
@@ -19,17 +29,73 @@ final class PlatformThreads implements ThreadFactory {
     private final @Nullable ClassLoader classLoader = Thread.currentThread().getContextClassLoader();
     private final AtomicLong count = new AtomicLong();
     private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
+    private @Nullable ExecutorService parent;
+    private boolean closed;
 
     PlatformThreads(String prefix) {
         this.prefix = prefix;
     }
 
+    /** Returns null after {@link #close}, so that the executor rejects the task. */
     @Override
-    public Thread newThread(Runnable task) {
-        threads.removeIf(thread -> thread.getState() == Thread.State.TERMINATED);
-        Thread thread = new CallThread(task, prefix + count.incrementAndGet());
+    public @Nullable Thread newThread(Runnable task) {
+        try {
+            return construct(() -> track(new CallThread(task, prefix + count.incrementAndGet())));
+        } catch (RejectedExecutionException closed) {
+            return null;
+        }
+    }
+
+    /** Constructs a thread on the parent. The first caller passes its values to the parent. */
+    synchronized Thread construct(Supplier<Thread> constructor) {
+        ExecutorService current = parent;
+        if (current == null) {
+            if (closed) {
+                throw new RejectedExecutionException("the platform is shut down");
+            }
+            current = startParent();
+        }
+        Thread thread = CompletableFuture.supplyAsync(constructor, current).join();
+        thread.setContextClassLoader(classLoader);
+        return thread;
+    }
+
+    /** Replaces the parent with one that inherits from the calling thread. */
+    synchronized void inheritFromCaller() {
+        stopParent();
+        if (!closed) {
+            startParent();
+        }
+    }
+
+    private synchronized ExecutorService startParent() {
+        ThreadPoolExecutor executor = new ThreadPoolExecutor(
+                1,
+                1,
+                0,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                task -> track(new FanoutThread(task, prefix + "parent")));
+        executor.prestartCoreThread();
+        parent = executor;
+        return executor;
+    }
+
+    private synchronized void stopParent() {
+        if (parent != null) {
+            parent.shutdown();
+            parent = null;
+        }
+    }
+
+    synchronized void close() {
+        closed = true;
+        stopParent();
+    }
+
+    private Thread track(Thread thread) {
+        threads.removeIf(other -> other.getState() == Thread.State.TERMINATED);
         thread.setDaemon(true);
-        // Any application thread can trigger a new worker, which would otherwise inherit that thread's class loader.
         thread.setContextClassLoader(classLoader);
         threads.add(thread);
         return thread;

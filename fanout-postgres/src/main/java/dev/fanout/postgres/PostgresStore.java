@@ -184,7 +184,7 @@ public final class PostgresStore implements Store<Connection> {
         this.distances = new PostgresLagStore(storeContext);
         this.history = new PostgresHistoryAndRebuilds(storeContext);
         this.leases = new PostgresLeases(storeContext);
-        this.wakes = new PostgresWakes(storeContext);
+        this.wakes = new PostgresWakes(storeContext, platform::construct);
         this.requiredVersion = storeContext.requiredVersion();
         this.extensions = storeContext.extensions();
         extensions.register(AuditRecords.class, new PostgresAuditRecords(storeContext, platform));
@@ -259,6 +259,7 @@ public final class PostgresStore implements Store<Connection> {
     private static HikariDataSource configurePool(HikariDataSource pool) {
         // Do not widen to HikariConfig: the bytecode verifier would load HikariCP, which may be absent.
         pool.setPoolName("fanout");
+        pool.setThreadFactory(FanoutThread.factory("fanout-pool"));
         pool.setMaximumPoolSize(4);
         pool.setMinimumIdle(1);
         pool.setConnectionTimeout(LOGIN_TIMEOUT.toMillis());

@@ -5,11 +5,13 @@ import dev.fanout.spi.Platform;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,8 +20,7 @@ import org.slf4j.LoggerFactory;
  * cryptographic random source. All threads are daemons named {@code fanout-<name>-<n>}. None exists before the first
  * task or after {@link #shutdown}.
  *
- * <p>Thread-safe. After {@link #shutdown}, it rejects tasks with a {@link
- * java.util.concurrent.RejectedExecutionException}.
+ * <p>Thread-safe. After {@link #shutdown}, it rejects tasks with a {@link RejectedExecutionException}.
  */
 public final class SystemPlatform implements Platform {
 
@@ -30,17 +31,21 @@ public final class SystemPlatform implements Platform {
 
     private final BufferedSecureRandom random = new BufferedSecureRandom();
     private final PlatformThreads threads;
-    private final ThreadPoolExecutor pool;
     private final ScheduledThreadPoolExecutor timer;
+    private volatile ThreadPoolExecutor pool;
 
     private SystemPlatform(String name) {
         this.threads = new PlatformThreads("fanout-" + name + "-");
-        // No queue and no thread limit: a task queued behind another that blocks in the store could wait forever.
-        this.pool = new ThreadPoolExecutor(
-                0, Integer.MAX_VALUE, KEEP_ALIVE.toMillis(), TimeUnit.MILLISECONDS, new SynchronousQueue<>(), threads);
+        this.pool = newPool(threads);
         this.timer = new ScheduledThreadPoolExecutor(1, threads);
         // A woken worker cancels its timer. Without this policy, cancelled timers stay queued until they are due.
         timer.setRemoveOnCancelPolicy(true);
+    }
+
+    /** No queue and no thread limit: a task queued behind another that blocks in the store could wait forever. */
+    private static ThreadPoolExecutor newPool(PlatformThreads threads) {
+        return new ThreadPoolExecutor(
+                0, Integer.MAX_VALUE, KEEP_ALIVE.toMillis(), TimeUnit.MILLISECONDS, new SynchronousQueue<>(), threads);
     }
 
     /**
@@ -60,12 +65,36 @@ public final class SystemPlatform implements Platform {
 
     @Override
     public void execute(Runnable task) {
-        pool.execute(task);
+        ThreadPoolExecutor current = pool;
+        try {
+            current.execute(task);
+        } catch (RejectedExecutionException rejected) {
+            if (pool.equals(current)) {
+                throw rejected;
+            }
+            execute(task);
+        }
+    }
+
+    /** Also retires the existing threads, once their tasks have ended. */
+    @Override
+    public synchronized void inheritFromCaller() {
+        ThreadPoolExecutor former = pool;
+        if (!former.isShutdown()) {
+            threads.inheritFromCaller();
+            pool = newPool(threads);
+            former.shutdown();
+        }
+    }
+
+    /** Constructs a thread that inherits what the workers do. The caller starts and ends it. */
+    Thread construct(Supplier<Thread> constructor) {
+        return threads.construct(constructor);
     }
 
     @Override
     public void executeAll(List<Runnable> tasks, int atOnce) {
-        new ParallelTasks(tasks).run(pool, atOnce);
+        new ParallelTasks(tasks).run(this::execute, atOnce);
     }
 
     @Override
@@ -94,7 +123,10 @@ public final class SystemPlatform implements Platform {
     public boolean shutdown(Duration timeout) {
         long deadline = System.nanoTime() + nanos(timeout);
         timer.shutdownNow();
-        pool.shutdown();
+        synchronized (this) {
+            pool.shutdown();
+        }
+        threads.close();
         boolean ended = threads.join(deadline);
         if (!ended) {
             threads.interruptCalls();

@@ -206,6 +206,9 @@ public final class Engine<T> {
         }
         boolean begins = !started;
         started = true;
+        if (begins) {
+            store.platform().inheritFromCaller();
+        }
         return begins && services.layoutCache().isOpen();
     }
 

@@ -72,11 +72,7 @@ public final class ConsoleServer implements AutoCloseable {
         this.console = console;
         this.token = token;
         this.server = server;
-        this.executor = Executors.newFixedThreadPool(THREADS, task -> {
-            Thread thread = new FanoutThread(task, "fanout-console");
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.executor = Executors.newFixedThreadPool(THREADS, FanoutThread.factory("fanout-console"));
     }
 
     /**

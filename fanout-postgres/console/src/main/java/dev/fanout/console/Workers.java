@@ -21,12 +21,13 @@ final class Workers {
 
     private static final int THREADS = 4;
 
-    private final ThreadPoolExecutor executor =
-            new ThreadPoolExecutor(THREADS, THREADS, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-                Thread thread = new FanoutThread(task, "fanout-console-query");
-                thread.setDaemon(true);
-                return thread;
-            });
+    private final ThreadPoolExecutor executor = new ThreadPoolExecutor(
+            THREADS,
+            THREADS,
+            1,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            FanoutThread.factory("fanout-console-query"));
 
     Workers() {
         executor.allowCoreThreadTimeOut(true);

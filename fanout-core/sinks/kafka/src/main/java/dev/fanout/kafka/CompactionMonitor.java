@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -74,6 +75,7 @@ final class CompactionMonitor {
     private final Map<String, Problem> keyProblems = new ConcurrentHashMap<>();
     private final Semaphore wakeUps = new Semaphore(0);
 
+    private final ThreadFactory threads = FanoutThread.factory("fanout-kafka-compaction-monitor");
     private @Nullable Thread thread;
     private volatile boolean closed;
 
@@ -152,8 +154,7 @@ final class CompactionMonitor {
 
     private synchronized void wake() {
         if (thread == null && !closed) {
-            thread = new FanoutThread(this::run, "fanout-kafka-compaction-monitor");
-            thread.setDaemon(true);
+            thread = threads.newThread(this::run);
             thread.start();
         }
         wakeUps.release();

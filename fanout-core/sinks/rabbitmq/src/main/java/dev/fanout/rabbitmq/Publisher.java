@@ -3,6 +3,7 @@ package dev.fanout.rabbitmq;
 
 import com.rabbitmq.client.Address;
 import dev.fanout.Outcome;
+import dev.fanout.spi.internal.FanoutThread;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
@@ -34,11 +35,8 @@ final class Publisher implements ConfirmedChannel.Backlog {
     private final Set<CompletableFuture<Outcome>> unanswered = ConcurrentHashMap.newKeySet();
     private final Queue<Send> unsent = new ConcurrentLinkedQueue<>();
     private final SendWindow window = new SendWindow();
-    private final ExecutorService writer = Executors.newSingleThreadExecutor(task -> {
-        Thread thread = new Thread(task, "fanout-rabbitmq-writer");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ExecutorService writer =
+            Executors.newSingleThreadExecutor(FanoutThread.factory("fanout-rabbitmq-writer"));
 
     private volatile @Nullable BrokerConnection connection;
     private volatile boolean closed;

@@ -60,7 +60,7 @@ public final class BackendCancel {
         QueryExecutor target = executor;
         if (target != null && target.isClosed()) {
             // If the network is down, the request blocks for the driver's cancelSignalTimeout.
-            Thread sender = new FanoutThread(() -> send(target), "fanout-cancel");
+            Thread sender = FanoutThread.withoutThreadLocals(() -> send(target), "fanout-cancel");
             sender.setDaemon(true);
             sender.start();
         }

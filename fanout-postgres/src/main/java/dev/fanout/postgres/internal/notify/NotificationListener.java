@@ -23,6 +23,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -90,13 +92,18 @@ final class NotificationListener implements Runnable {
     private final Hearer receiver;
     private final Map<String, Consumer<String>> channels = new HashMap<>();
     private final Map<Integer, LockRetry> lockRetries = new HashMap<>();
-    private final Thread thread = new FanoutThread(this, "fanout-listener");
+    private final Thread thread;
     private final CountDownLatch stopRequested = new CountDownLatch(1);
     private volatile boolean stopping;
     private volatile @Nullable ListenerSession session;
     private boolean down;
 
-    NotificationListener(StoreContext storeContext, WakeLockRequests wakeLockRequests, Hearer receiver) {
+    NotificationListener(
+            StoreContext storeContext,
+            WakeLockRequests wakeLockRequests,
+            Hearer receiver,
+            Function<Supplier<Thread>, Thread> threads) {
+        this.thread = threads.apply(() -> new FanoutThread(this, "fanout-listener"));
         this.storeContext = storeContext;
         this.wakeLockRequests = wakeLockRequests;
         this.receiver = receiver;

@@ -12,6 +12,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,9 +57,16 @@ public final class PostgresWakes implements Wakes {
 
     private final StoreContext storeContext;
     private final WakeLockRequests wakeLockRequests = new WakeLockRequests();
+    private final Function<Supplier<Thread>, Thread> threads;
     private @Nullable NotificationListener notificationListener;
 
     public PostgresWakes(StoreContext storeContext) {
+        this(storeContext, Supplier::get);
+    }
+
+    /** A request that awaits an event can start the listener, so {@code threads} decides what that thread inherits. */
+    public PostgresWakes(StoreContext storeContext, Function<Supplier<Thread>, Thread> threads) {
+        this.threads = threads;
         this.storeContext = storeContext;
     }
 
@@ -68,7 +76,7 @@ public final class PostgresWakes implements Wakes {
             throw new IllegalStateException("already listening: stop() first");
         }
         if (storeContext.direct().available()) {
-            notificationListener = new NotificationListener(storeContext, wakeLockRequests, hearer);
+            notificationListener = new NotificationListener(storeContext, wakeLockRequests, hearer, threads);
             notificationListener.start();
         }
     }

@@ -31,11 +31,8 @@ public final class StatusWarnings implements DisposableBean {
 
     private final Set<Problem> problems = new HashSet<>();
     private final CompletableFuture<Fanout<?>> engine = new CompletableFuture<>();
-    private final ScheduledExecutorService reporter = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread thread = new FanoutThread(task, "fanout-status-warnings");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledExecutorService reporter =
+            Executors.newSingleThreadScheduledExecutor(FanoutThread.factory("fanout-status-warnings"));
 
     /** Creates the reporter without an engine, because the engine's own start can add a warning. */
     public StatusWarnings() {}

@@ -66,11 +66,7 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
         this.handlers = properties.appendOnly() ? List.of() : registry.handlers();
         this.ignoredTenants = registry.ignoredTenants();
         this.shutdown = shutdown;
-        this.retries = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread thread = new FanoutThread(task, "fanout-instance-registration");
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.retries = Executors.newSingleThreadScheduledExecutor(FanoutThread.factory("fanout-instance-registration"));
     }
 
     /** Registers before the relay starts: an instance misses what is published before its first registration. */
