@@ -20,8 +20,6 @@ import jakarta.persistence.Version;
 import java.math.BigDecimal;
 import java.sql.Date;
 import java.time.Instant;
-import java.time.LocalDateTime;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -30,6 +28,8 @@ import java.util.function.Consumer;
 import org.hibernate.Interceptor;
 import org.hibernate.Session;
 import org.hibernate.SessionFactory;
+import org.hibernate.engine.spi.SessionFactoryImplementor;
+import org.hibernate.resource.beans.spi.ManagedBeanRegistry;
 import org.hibernate.type.Type;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -132,32 +132,18 @@ class FlushedMappingsTest {
 
     @Entity(name = "AuditedCart")
     @Table(name = "cart")
-    @EntityListeners(Auditing.class)
+    @EntityListeners(AuditingEntityListener.class)
     static class AuditedCart extends Cart {
         @LastModifiedDate
         Instant modified;
     }
 
-    /** Spring Data's listener, configured as {@code @EnableJpaAuditing} does. */
-    static class Auditing extends AuditingEntityListener {
-        @Override
-        @PreUpdate
-        public void touchForUpdate(Object cart) {
-            var mappings = new JpaMetamodelMappingContext(Set.of(runner.metamodel()));
-            mappings.getRequiredPersistentEntity(AuditedCart.class);
-            setAuditingHandler(() -> new AuditingHandler(PersistentEntities.of(mappings)));
-            super.touchForUpdate(cart);
-        }
-    }
-
-    @Entity(name = "StampedCart")
+    @Entity(name = "AuditedCartWithCallback")
     @Table(name = "cart")
-    static class StampedCart extends Cart {
-        LocalDateTime modified;
-
+    @EntityListeners(AuditingEntityListener.class)
+    static class AuditedCartWithCallback extends Cart {
         @PreUpdate
         void updating() {
-            modified = LocalDateTime.now(ZoneOffset.ofHours(9));
             total = sum();
         }
     }
@@ -217,16 +203,23 @@ class FlushedMappingsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(classes = {CartWithCallback.class, CartWithListener.class, StampedCart.class})
+    @ValueSource(classes = {CartWithCallback.class, CartWithListener.class, AuditedCartWithCallback.class})
     void a_callback_sees_a_change_after_the_publication(Class<? extends Cart> type) {
         request(app -> changeLineAfterPublishing(app, type));
 
         assertThat(database.number("select total from cart")).isEqualTo(7);
     }
 
-    @ParameterizedTest
-    @ValueSource(classes = {AuditedCart.class, StampedCart.class})
-    void the_version_after_a_publication_is_the_stored_one(Class<? extends Cart> type) {
+    @Test
+    void the_version_of_an_audited_entity_after_a_publication_is_the_stored_one() {
+        var factory = runner.factory().unwrap(SessionFactoryImplementor.class);
+        var mappings = new JpaMetamodelMappingContext(Set.of(runner.factory().getMetamodel()));
+        mappings.getRequiredPersistentEntity(AuditedCart.class);
+        factory.getServiceRegistry()
+                .requireService(ManagedBeanRegistry.class)
+                .getBean(AuditingEntityListener.class)
+                .getBeanInstance()
+                .setAuditingHandler(() -> new AuditingHandler(PersistentEntities.of(mappings)));
         AtomicInteger returned = new AtomicInteger();
         runner.application(WorkloadRunner.Shared.class, 1, true, (app, n) -> {})
                 .withUserConfiguration(FollowUps.Handlers.class)
@@ -234,7 +227,7 @@ class FlushedMappingsTest {
                     Workload app = context.getBean(Workload.class);
                     for (int edit = 1; edit <= 5; edit++) {
                         app.within(Propagation.REQUIRED, () -> {
-                            Cart cart = app.entities.find(type, 1);
+                            Cart cart = app.entities.find(AuditedCart.class, 1);
                             cart.note.text += "x";
                             publish(app);
                             returned.set(cart.version);

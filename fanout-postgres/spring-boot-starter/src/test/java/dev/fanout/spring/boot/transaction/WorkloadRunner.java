@@ -16,7 +16,6 @@ import dev.fanout.spring.boot.autoconfigure.FanoutTransactionAutoConfiguration;
 import dev.fanout.testkit.TestDatabase;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
-import jakarta.persistence.metamodel.Metamodel;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -104,8 +103,8 @@ final class WorkloadRunner implements AutoCloseable {
         hibernate.afterPropertiesSet();
     }
 
-    Metamodel metamodel() {
-        return hibernate.getObject().getMetamodel();
+    EntityManagerFactory factory() {
+        return hibernate.getObject();
     }
 
     ApplicationContextRunner application(

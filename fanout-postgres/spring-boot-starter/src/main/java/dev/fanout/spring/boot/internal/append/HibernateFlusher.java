@@ -5,12 +5,7 @@ import static org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer.UNFETCH
 import static org.hibernate.property.access.internal.PropertyAccessStrategyBackRefImpl.UNKNOWN;
 
 import jakarta.persistence.EntityManager;
-import java.time.Duration;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
-import java.time.temporal.Temporal;
 import java.util.ArrayList;
-import java.util.Date;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +16,6 @@ import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.event.spi.EventEngine;
 import org.hibernate.event.spi.EventType;
 import org.hibernate.jpa.event.spi.CallbackType;
-import org.hibernate.persister.entity.EntityPersister;
 import org.hibernate.type.BasicType;
 import org.hibernate.type.CompositeType;
 import org.hibernate.type.Type;
@@ -36,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * class replaces its snapshot with its current state for the length of a flush. It leaves all other sessions and entities alone.
  *
  * <p>Application code that runs before an update can derive a value from anything, such as a total from other entities. Skipping that
- * update would store a stale value. So this class calls the {@code @PreUpdate} methods, and skips the update only if they do no more
- * than advance a modification time. With an interceptor or a listener of Hibernate, the entity gets the extra version step.
+ * update would store a stale value, so such an entity gets the extra version step instead. Only Spring Data's auditing is known to
+ * derive nothing.
  */
 @SuppressWarnings("serial") // a session does not serialize its listeners
 public final class HibernateFlusher implements SessionEventListener {
@@ -45,14 +39,9 @@ public final class HibernateFlusher implements SessionEventListener {
     /** The session property that holds its listener. A second one would take the first one's replacement for the snapshot. */
     private static final String PROPERTY = HibernateFlusher.class.getName();
 
-    private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
-
     private final SessionImplementor session;
     private final IdentityHashMap<Object[], Object[]> replacedSnapshots = new IdentityHashMap<>();
     private List<Object> dirtyAfterFlush = List.of();
-
-    /** When fanout began the transaction's first flush that left an entity dirty. */
-    private long firstFlushAt;
 
     private HibernateFlusher(SessionImplementor session) {
         this.session = session;
@@ -66,7 +55,6 @@ public final class HibernateFlusher implements SessionEventListener {
      * @param entityManager an entity manager of Hibernate
      */
     public static void flush(EntityManager entityManager) {
-        long begun = System.nanoTime();
         entityManager.flush();
         SessionImplementor session = entityManager.unwrap(SessionImplementor.class);
         List<Object> dirty = new ArrayList<>();
@@ -76,7 +64,7 @@ public final class HibernateFlusher implements SessionEventListener {
             var persister = managed.getValue().getPersister();
             if (snapshot != null
                     && !same(persister.getPropertyTypes(), snapshot, persister.getValues(managed.getKey()), false)
-                    && !hasOwnHooks(session)) {
+                    && !mayChangeBeforeUpdate(session, managed.getKey(), persister.getPropertyTypes())) {
                 dirty.add(managed.getKey());
             }
         }
@@ -84,60 +72,20 @@ public final class HibernateFlusher implements SessionEventListener {
             HibernateFlusher listener = session.getProperties().get(PROPERTY) instanceof HibernateFlusher existing
                     ? existing
                     : new HibernateFlusher(session);
-            listener.firstFlushAt = listener.dirtyAfterFlush.isEmpty() ? begun : listener.firstFlushAt;
             listener.dirtyAfterFlush = dirty;
         }
     }
 
-    private static boolean hasOwnHooks(SessionImplementor session) {
+    private static boolean mayChangeBeforeUpdate(SessionImplementor session, Object entity, Type[] types) {
         EventEngine events = session.getFactory().getEventEngine();
         List<Object> hooks = new ArrayList<>(List.of(session.getInterceptor()));
         events.getListenerRegistry()
                 .getEventListenerGroup(EventType.PRE_UPDATE)
                 .fireEventOnEachListener(hooks, (listener, all) -> all.add(listener));
         // Hibernate's own hooks, such as those for validation and Envers, change no value.
-        return hooks.stream().anyMatch(hook -> !hook.getClass().getName().startsWith("org.hibernate."));
-    }
-
-    /** Calls an entity's callbacks, and restores its attributes. Returns whether they changed more than a modification time. */
-    private boolean callbacksChange(Object entity, EntityPersister persister, Object[] snapshot, Object[] state) {
-        var callbacks = session.getFactory().getEventEngine().getCallbackRegistry();
-        if (!callbacks.hasRegisteredCallbacks(entity.getClass(), CallbackType.PRE_UPDATE)) {
-            return false;
-        }
-        callbacks.preUpdate(entity);
-        Object[] changed = persister.getValues(entity);
-        Duration elapsed = Duration.ofNanos(System.nanoTime() - firstFlushAt).plusSeconds(1);
-        Type[] types = persister.getPropertyTypes();
-        boolean changes = false;
-        for (int i = 0; i < types.length; i++) {
-            changes |=
-                    !same(types[i], snapshot[i], changed[i], true) && !isClockReading(snapshot[i], changed[i], elapsed);
-            if (!same(types[i], state[i], changed[i], false)) {
-                persister.setValue(entity, i, state[i]);
-            }
-        }
-        return changes;
-    }
-
-    /** Returns whether a time has advanced by no more than the time that has passed. */
-    private static boolean isClockReading(@Nullable Object before, @Nullable Object after, Duration elapsed) {
-        Temporal from = timeOf(before);
-        Temporal to = timeOf(after);
-        return from != null
-                && to != null
-                && !Duration.between(from, to).isNegative()
-                && Duration.between(from, to).compareTo(elapsed) <= 0;
-    }
-
-    private static @Nullable Temporal timeOf(@Nullable Object value) {
-        if (value instanceof Date date) {
-            return Instant.ofEpochMilli(date.getTime());
-        }
-        if (value instanceof Long millis && Math.abs(millis - System.currentTimeMillis()) < DAY_MILLIS) {
-            return Instant.ofEpochMilli(millis);
-        }
-        return value instanceof Temporal time && time.isSupported(ChronoUnit.NANOS) ? time : null;
+        return hooks.stream().anyMatch(hook -> !hook.getClass().getName().startsWith("org.hibernate."))
+                || (events.getCallbackRegistry().hasRegisteredCallbacks(entity.getClass(), CallbackType.PRE_UPDATE)
+                        && !AuditingCallbacks.areTheOnlyOnes(entity.getClass(), types));
     }
 
     @Override
@@ -147,8 +95,7 @@ public final class HibernateFlusher implements SessionEventListener {
             Object[] snapshot = entry == null ? null : entry.getLoadedState();
             if (entry != null && snapshot != null) {
                 Object[] state = entry.getPersister().getValues(entity);
-                if (same(entry.getPersister().getPropertyTypes(), snapshot, state, true)
-                        && !callbacksChange(entity, entry.getPersister(), snapshot, state)) {
+                if (same(entry.getPersister().getPropertyTypes(), snapshot, state, true)) {
                     replacedSnapshots.putIfAbsent(snapshot, snapshot.clone());
                     System.arraycopy(state, 0, snapshot, 0, state.length);
                 }
