@@ -10,9 +10,9 @@ declare
     c_deadlock constant interval := pg_catalog.current_setting('deadlock_timeout');
     -- MUST be below deadlock_timeout: the server would abort an application's transaction that waits for this one.
     c_budget   constant interval := least(interval '700 milliseconds', c_deadlock * 0.7);
-    c_owner    constant oid := (select c.relowner from pg_catalog.pg_class c where c.oid = '${schema}.outbox'::regclass);
-    v_remedy   text;
+    v_kept     text[];
     v_misowned oid[];
+    v_remedy   text;
     v_order    regclass[];
     v_altered  regclass[];
     v_relation regclass;
@@ -22,14 +22,15 @@ declare
     v_until    timestamptz;
     v_attempts integer := 0;
 begin
-    if not pg_catalog.pg_has_role(c_owner, 'usage') then
+    if not (select pg_catalog.pg_has_role(c.relowner, 'usage') from pg_catalog.pg_class c where c.oid = '${schema}.outbox'::regclass) then
         raise insufficient_privilege using message = 'must be owner of the tables in schema ${name}';
     end if;
-    -- All or none, because a SECURITY DEFINER function needs the objects that it uses.
-    select pg_catalog.string_agg(m.remedy, ' '), pg_catalog.array_agg(m.relation) into v_remedy, v_misowned
+    -- An object that a superuser already owns stays, because it may need that role's privileges.
+    select coalesce(pg_catalog.array_agg(m.name) filter (where m.of_superuser), '{}'),
+           pg_catalog.array_agg(m.relation) filter (where not m.of_superuser and pg_catalog.pg_has_role(m.owner, 'usage'))
+      into v_kept, v_misowned
       from (${misowned}
-           ) m
-    having pg_catalog.bool_and(pg_catalog.pg_has_role(m.owner, 'usage'));
+           ) m;
     -- A query locks a view before its tables.
     select coalesce(pg_catalog.array_agg(c.oid order by c.relkind <> 'v', c.oid), '{}'),
            coalesce(pg_catalog.array_agg(c.oid) filter (where c.relname = any (c_altered) or c.oid = any (v_misowned)), '{}')
@@ -100,18 +101,23 @@ begin
                 set local enable_seqscan = off;
                 set local enable_bitmapscan = off;
                 set local jit = off;
-                -- New objects must belong to the tables' owner. A function would otherwise fail once this role loses its membership.
-                if pg_catalog.has_schema_privilege(c_owner, '${schema}'::regnamespace::oid, 'create') then
-                    begin
-                        execute coalesce(v_remedy, '');
-                        perform pg_catalog.set_config('role', pg_catalog.pg_get_userbyid(c_owner), true);
-                    exception when insufficient_privilege then
-                        null; -- a membership WITH SET FALSE; the doctor reports the owners
-                    end;
-                end if;
                 execute $fanout_migrations$
 ${migrations}
 $fanout_migrations$;
+                -- The objects must belong to the tables' owner. A function would otherwise fail once this role loses its membership.
+                -- Running the migrations as that owner would fail for the objects that it does not own yet.
+                if pg_catalog.current_setting('fanout.upgrading_role', true) <> '' then
+                    perform pg_catalog.set_config('role', pg_catalog.current_setting('fanout.upgrading_role'), true);
+                end if;
+                select pg_catalog.string_agg(m.remedy, ' ') into v_remedy
+                  from (${misowned}
+                       ) m
+                 where m.name <> all (v_kept) and pg_catalog.pg_has_role(m.owner, 'usage');
+                begin
+                    execute coalesce(v_remedy, '');
+                exception when insufficient_privilege then
+                    null; -- the doctor reports the owners
+                end;
                 return;
             exception
                 when lock_not_available or deadlock_detected then

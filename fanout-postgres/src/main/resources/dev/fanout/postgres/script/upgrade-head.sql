@@ -16,9 +16,10 @@ begin
         raise exception 'schema ${name} is at version %, but this script upgrades from version ${from}', installed
             using hint = 'Generate the script with PostgresStore.upgradeScript("${name}", ' || installed || ').';
     end if;
-    -- For a member that does not inherit the owner's privileges. Any other role switches after it has corrected the owners.
+    perform pg_catalog.set_config('fanout.upgrading_role', pg_catalog.current_setting('role'), true);
+    -- New objects must have the same owner as the old ones, or that owner could not run the next upgrade.
     perform pg_catalog.set_config('role', pg_catalog.pg_get_userbyid(c.relowner), true)
-       from pg_catalog.pg_class c where c.oid = '${schema}.outbox'::regclass and not pg_catalog.pg_has_role(c.relowner, 'usage');
+       from pg_catalog.pg_class c where c.oid = '${schema}.outbox'::regclass;
 end
 $$;
 

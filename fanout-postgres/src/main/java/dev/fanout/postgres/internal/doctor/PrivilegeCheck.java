@@ -72,12 +72,20 @@ final class PrivilegeCheck {
     }
 
     private void checkOwners(Report report) throws SQLException {
-        record Misowned(String name, boolean fails, String remedy) {}
+        record Misowned(String name, boolean ofSuperuser, boolean fails, String remedy) {}
         List<Misowned> objects;
         try (Database.Session session = database.connect()) {
-            objects = session.query(
-                    KnownMigrations.misownedObjects(database.sql("schema/misowned-objects")),
-                    row -> new Misowned(row.getString("name"), row.getBoolean("fails"), row.getString("remedy")));
+            objects = session
+                    .query(
+                            KnownMigrations.misownedObjects(database.sql("schema/misowned-objects")),
+                            row -> new Misowned(
+                                    row.getString("name"),
+                                    row.getBoolean("of_superuser"),
+                                    row.getBoolean("fails"),
+                                    row.getString("remedy")))
+                    .stream()
+                    .filter(object -> !object.ofSuperuser())
+                    .toList();
         }
         String problem = "These objects belong to another role than fanout's tables: "
                 + Report.list(objects.stream().map(Misowned::name).toList()) + ". ";

@@ -1,10 +1,11 @@
 -- Returns the objects of fanout's migrations that belong to another role than its tables do, with the statements that correct each.
--- The former owner keeps its privileges, because the application may use that role. Triggers of documents have owners of their own.
+-- The former owner keeps its privileges, because the application may use that role.
+-- Triggers of documents have owners of their own, and the timeline's functions may need one that can call the server's functions.
 -- Parameters: none. The caller fills in the names of the objects
 -- Reads: catalogs · Locks: nothing · Index: none needed
-select o.name, o.owner, o.relation,
+select o.name, o.owner, o.relation, r.rolsuper as of_superuser,
        o.definer and not pg_catalog.pg_has_role(o.owner, t.relowner, 'usage') as fails,
-       pg_catalog.format('alter %s %s owner to %s; grant all on %1$s %2$s to %4$s;',
+       pg_catalog.format('alter %s %s owner to %s;' || case when r.rolsuper then '' else ' grant all on %1$s %2$s to %4$s;' end,
                          o.kind, o.name, t.relowner::regrole, o.owner::regrole) as remedy
   from pg_catalog.pg_namespace n
   join pg_catalog.pg_class t on t.relnamespace = n.oid and t.relname = 'outbox'
@@ -18,6 +19,8 @@ select o.name, o.owner, o.relation,
        select 'function', pg_catalog.format('%I.%I(%s)', n.nspname, p.proname, pg_catalog.oidvectortypes(p.proargtypes)),
               p.proowner, null, p.prosecdef
          from pg_catalog.pg_proc p
-        where p.pronamespace = n.oid and p.proname = any (known.names)) o
+        where p.pronamespace = n.oid and p.proname = any (known.names)
+          and p.proname not in ('timeline', 'wal_timeline')) o
+  join pg_catalog.pg_roles r on r.oid = o.owner
  where n.nspname = (pg_catalog.parse_ident('${schema}'))[1] and o.owner <> t.relowner
  order by o.name

@@ -72,6 +72,21 @@ class ObjectOwnersTest {
     }
 
     @Test
+    void the_login_can_replace_its_own_function_and_a_superuser_keeps_its_own() throws Exception {
+        load("support");
+        execute(
+                "alter function fanout.raise_sequences owner to $login; alter function fanout.emit owner to current_user");
+
+        upgradeAs("$login");
+
+        assertThat(database.column(named("select name from (" + OBJECTS + ") o where owner <> '$owner'::regrole")))
+                .singleElement()
+                .asString()
+                .startsWith("function fanout.emit(");
+        assertThat(findings()).isEmpty();
+    }
+
+    @Test
     void the_doctor_gives_the_statements_that_the_owner_may_not_run() throws Exception {
         loadAsUpgradedByLogin();
         execute("revoke $owner from $login; grant all on fanout.kept_event to $owner");
