@@ -72,8 +72,8 @@ public interface Platform {
     }
 
     /**
-     * Gives the threads of later tasks the inheritable thread-local values that the calling thread has now. The engine calls
-     * this when it starts. The default does nothing.
+     * Gives the threads of later tasks the inheritable thread-local values that the calling thread has now, if it also
+     * submitted the first task. The engine calls this when it starts. The default does nothing.
      *
      * @since 0.10.0
      */

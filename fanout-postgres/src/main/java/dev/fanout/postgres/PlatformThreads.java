@@ -3,6 +3,7 @@ package dev.fanout.postgres;
 
 import dev.fanout.spi.internal.CallThread;
 import dev.fanout.spi.internal.FanoutThread;
+import java.lang.ref.WeakReference;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -30,6 +31,7 @@ final class PlatformThreads implements ThreadFactory {
     private final AtomicLong count = new AtomicLong();
     private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
     private @Nullable ExecutorService parent;
+    private WeakReference<@Nullable Thread> creator = new WeakReference<>(null);
     private boolean closed;
 
     PlatformThreads(String prefix) {
@@ -60,12 +62,17 @@ final class PlatformThreads implements ThreadFactory {
         return thread;
     }
 
-    /** Replaces the parent with one that inherits from the calling thread. */
-    synchronized void inheritFromCaller() {
-        stopParent();
-        if (!closed) {
-            startParent();
+    /**
+     * Replaces the parent, so that it has the caller's current values. Returns false and keeps the parent if another thread has
+     * created it: a leader election or a request that starts the engine must not replace the application's values.
+     */
+    synchronized boolean inheritFromCaller() {
+        if (closed || parent == null || !Thread.currentThread().equals(creator.get())) {
+            return false;
         }
+        stopParent();
+        startParent();
+        return true;
     }
 
     private synchronized ExecutorService startParent() {
@@ -78,6 +85,7 @@ final class PlatformThreads implements ThreadFactory {
                 task -> track(new FanoutThread(task, prefix + "parent")));
         executor.prestartCoreThread();
         parent = executor;
+        creator = new WeakReference<>(Thread.currentThread());
         return executor;
     }
 

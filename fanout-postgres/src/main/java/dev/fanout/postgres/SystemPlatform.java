@@ -80,8 +80,7 @@ public final class SystemPlatform implements Platform {
     @Override
     public synchronized void inheritFromCaller() {
         ThreadPoolExecutor former = pool;
-        if (!former.isShutdown()) {
-            threads.inheritFromCaller();
+        if (!former.isShutdown() && threads.inheritFromCaller()) {
             pool = newPool(threads);
             former.shutdown();
         }

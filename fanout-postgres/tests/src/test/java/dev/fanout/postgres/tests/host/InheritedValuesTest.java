@@ -59,6 +59,15 @@ class InheritedValuesTest {
                 USER.remove();
                 Thread.currentThread().setContextClassLoader(original);
 
+                CompletableFuture.runAsync(
+                                () -> {
+                                    USER.set("administrator");
+                                    fanout.stop(Engines.PATIENCE);
+                                    fanout.start();
+                                },
+                                Engines.ASIDE)
+                        .join();
+
                 IntStream.range(0, 24)
                         .mapToObj(n -> CompletableFuture.supplyAsync(() -> request(fanout, n), Engines.ASIDE))
                         .toList()
