@@ -36,8 +36,12 @@ class UpcastingPageTest {
                         }));
         // snippet: upcasters
         builder.upcaster(Upcaster.rename("order.created", 1, "order.placed", 1));
-        builder.upcaster(Upcaster.ofMap("order.placed", 1, old -> old.putIfAbsent("currency", "EUR")));
-        builder.upcaster(Upcaster.ofMap("order.placed", 2, old -> old.putIfAbsent("total", old.remove("sum"))));
+        builder.upcaster(Upcaster.ofMap("order.placed", 1, order -> order.putIfAbsent("currency", "EUR")));
+        builder.upcaster(Upcaster.ofMap("order.placed", 2, order -> {
+            if (order.containsKey("sum")) {
+                order.put("total", order.remove("sum"));
+            }
+        }));
         // end
         try (Fanout<Connection> fanout = builder.build()) {
             fanout.start();

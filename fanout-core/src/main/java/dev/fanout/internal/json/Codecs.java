@@ -58,7 +58,8 @@ public final class Codecs {
 
     private static void probe(Codec codec) {
         try {
-            Probe probe = codec.decode("{\"number\":1,\"constant\":\"DAYS\",\"dates\":{\"a\":[0]}}", Probe.class);
+            Probe probe = codec.decode(
+                    "{\"nested\":null,\"number\":1,\"constant\":\"DAYS\",\"dates\":{\"a\":[0]}}", Probe.class);
             codec.encode(probe);
         } catch (CodecException e) {
             // Only linkage matters. A native image, for example, has no reflection data for the probe.

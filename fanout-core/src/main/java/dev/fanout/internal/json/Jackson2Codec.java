@@ -179,7 +179,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
     public <P> @Nullable P decode(String json, Class<P> type) {
         refuseLostFields(json, type);
         try {
-            return renames.check(json, mapper.readValue(json, type));
+            return renames.decode(json, () -> mapper.readValue(json, type));
         } catch (JsonProcessingException failure) {
             throw JacksonExceptionRedactor.wrap("JSON does not fit " + type.getName(), failure);
         }
@@ -189,7 +189,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
     public @Nullable Object decodeGeneric(String json, Type type) {
         refuseLostFields(json, type);
         try {
-            return renames.check(json, mapper.readValue(json, mapper.constructType(type)));
+            return renames.decode(json, () -> mapper.readValue(json, mapper.constructType(type)));
         } catch (JsonProcessingException failure) {
             throw JacksonExceptionRedactor.wrap("JSON does not fit " + type.getTypeName(), failure);
         }

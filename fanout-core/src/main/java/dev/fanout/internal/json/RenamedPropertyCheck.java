@@ -2,13 +2,20 @@
 package dev.fanout.internal.json;
 
 import dev.fanout.spi.internal.DeliveryScope;
+import java.lang.reflect.Field;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,6 +29,11 @@ final class RenamedPropertyCheck {
     private static final Logger LOG = LoggerFactory.getLogger(RenamedPropertyCheck.class);
     private static final int FIRST = 16;
     private static final int SAMPLE = 1_024;
+
+    interface Decoder<P, X extends Exception> {
+        @Nullable
+        P decode() throws X;
+    }
 
     private final Function<Object, String> encoder;
     private final Function<String, @Nullable Object> parser;
@@ -37,8 +49,9 @@ final class RenamedPropertyCheck {
         this.parser = parser;
     }
 
-    /** Returns the value that was decoded from the JSON. */
-    <P> @Nullable P check(String json, @Nullable P value) {
+    /** Decodes JSON. It compares a second copy, because a getter may change its object, and only if a name matches no field. */
+    <P, X extends Exception> @Nullable P decode(String json, Decoder<P, X> decoder) throws X {
+        P value = decoder.decode();
         if (value == null || value instanceof Map || !json.startsWith("{")) {
             return value;
         }
@@ -47,12 +60,43 @@ final class RenamedPropertyCheck {
                 .getAndIncrement(DeliveryScope.isReplay() ? 1 : 0);
         if ((count % SAMPLE == 0 || (count > 0 && count < FIRST)) && !finished.contains(type)) {
             try {
-                compare(type, parser.apply(json), parser.apply(encoder.apply(value)));
-            } catch (RuntimeException onlyForReading) {
+                Object stored = parser.apply(json);
+                Set<String> fields = new HashSet<>();
+                addFields(type, fields, new HashSet<>());
+                if (hasOtherName(stored, fields)) {
+                    compare(type, stored, parser.apply(encoder.apply(Objects.requireNonNull(decoder.decode()))));
+                }
+            } catch (Exception | AssertionError | LinkageError | StackOverflowError onlyForReading) {
                 finished.add(type);
             }
         }
         return value;
+    }
+
+    private static void addFields(Type type, Set<String> names, Set<Type> visited) {
+        if (type instanceof ParameterizedType generic) {
+            addFields(generic.getRawType(), names, visited);
+            Stream.of(generic.getActualTypeArguments()).forEach(argument -> addFields(argument, names, visited));
+        } else if (type instanceof Class<?> plain && !plain.getName().startsWith("java.") && visited.add(plain)) {
+            for (Field field : PayloadClasses.fields(plain)) {
+                names.add(letters(field.getName()));
+                addFields(field.getGenericType(), names, visited);
+            }
+        }
+    }
+
+    /** Jackson's own names for a type or an object id begin with an at sign. */
+    private static boolean hasOtherName(@Nullable Object stored, Set<String> fields) {
+        return stored != null
+                && ((stored instanceof Map<?, ?> members
+                                && !members.keySet().stream()
+                                        .allMatch(name -> fields.contains(letters(name))
+                                                || name.toString().startsWith("@")))
+                        || RoundTripCheck.elements(stored).stream().anyMatch(member -> hasOtherName(member, fields)));
+    }
+
+    private static String letters(Object name) {
+        return name.toString().replace("_", "").replace("-", "").toLowerCase(Locale.ROOT);
     }
 
     private void compare(Class<?> type, @Nullable Object stored, @Nullable Object decoded) {

@@ -56,22 +56,22 @@ final class RoundTripCheck {
 
     /** Checks a payload and the objects in it. MUST follow encoding it, which registers its classes. */
     void check(@Nullable Object payload) {
-        visit(payload, payload, Collections.newSetFromMap(new IdentityHashMap<>(4)));
+        visit(payload, null, payload, Collections.newSetFromMap(new IdentityHashMap<>(4)));
     }
 
-    private void visit(@Nullable Object value, @Nullable Object payload, Set<Object> visited) {
+    private void visit(@Nullable Object value, @Nullable Object owner, @Nullable Object payload, Set<Object> visited) {
         if (value == null || payload == null) {
             return;
         }
         BeanShape shape = shapes.get(value.getClass());
         if (shape == null) {
-            scalars.check(value, payload);
+            scalars.check(value, payload, constant -> survives(constant, owner));
             Collection<?> elements = elements(value);
             if (!elements.isEmpty() && visited.add(value)) {
                 if (value instanceof Map<?, ?> map) {
-                    map.keySet().forEach(key -> scalars.check(key, payload));
+                    map.keySet().forEach(key -> scalars.check(key, payload, constant -> survives(constant, owner)));
                 }
-                elements.forEach(element -> visit(element, payload, visited));
+                elements.forEach(element -> visit(element, owner, payload, visited));
             }
             return;
         }
@@ -81,10 +81,30 @@ final class RoundTripCheck {
             typeInfo.check(value, payload);
             for (Field field : shape.written()) {
                 if (!field.getType().isPrimitive()) {
-                    visit(read(field, value), payload, visited);
+                    visit(read(field, value), value, payload, visited);
                 }
             }
         }
+    }
+
+    /** An object that Jackson cannot read may be meant only for writing. */
+    private boolean survives(Enum<?> constant, @Nullable Object owner) {
+        if (owner == null) {
+            return false;
+        }
+        Copy copy = copy(owner, owner.getClass());
+        return copy == null
+                || Objects.requireNonNull(shapes.get(owner.getClass())).written().stream()
+                        .allMatch(field -> !contains(read(field, owner), constant)
+                                || contains(read(field, copy.value()), constant));
+    }
+
+    private static boolean contains(@Nullable Object value, Enum<?> constant) {
+        return value != null
+                && (constant.equals(value)
+                        || (value instanceof Map<?, ?> map
+                                && map.keySet().stream().anyMatch(constant::equals))
+                        || elements(value).stream().anyMatch(element -> contains(element, constant)));
     }
 
     private void checkFields(Object value, BeanShape shape) {

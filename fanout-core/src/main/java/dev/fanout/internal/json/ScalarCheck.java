@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -32,26 +33,27 @@ final class ScalarCheck {
         this.decoder = decoder;
     }
 
-    void check(@Nullable Object value, Object payload) {
+    /** {@code survives} says whether a constant arrives unchanged in the object that holds it. */
+    void check(@Nullable Object value, Object payload, Predicate<Enum<?>> survives) {
         if (value instanceof Enum<?> constant) {
-            checkConstant(constant, payload);
+            checkConstant(constant, payload, survives);
         } else if (value instanceof Date) {
             checkDate(value, payload);
         }
     }
 
-    private void checkConstant(Enum<?> constant, Object payload) {
+    private void checkConstant(Enum<?> constant, Object payload, Predicate<Enum<?>> survives) {
         Class<? extends Enum<?>> type = constant.getDeclaringClass();
         if (!collisions.containsKey(type)) {
             collisions.put(type, findCollisions(type));
         }
         Collision collision = collisions.getOrDefault(type, Map.of()).get(constant);
         // A property can have a format of its own.
-        if (collision != null && encoder.apply(payload).contains(collision.json())) {
+        if (collision != null && encoder.apply(payload).contains(collision.json()) && !survives.test(constant)) {
             throw new CodecException(
-                    "it can't be written as JSON: " + type.getName() + "." + constant.name() + " would arrive as "
+                    type.getName() + "." + constant.name() + " would arrive as "
                             + collision.arrivesAs().name() + ", because Jackson writes both as " + collision.json()
-                            + ". Give each constant a @JsonProperty of its own, or put @JsonValue on a method that returns name()",
+                            + ". Give only this constant a @JsonProperty with a name of its own, so that stored events stay readable",
                     null);
         }
     }
@@ -81,7 +83,8 @@ final class ScalarCheck {
                 && !encoder.apply(payload).contains("\"" + value + "\"")) {
             LoggerFactory.getLogger(ScalarCheck.class)
                     .warn(
-                            "{} holds a {}, which is stored as an instant. It arrives with another value in another time zone. Use {}",
+                            "{} holds a {}, which is stored as an instant. It arrives with another value in another time zone."
+                                    + " Use {}, with an upcaster that converts the stored instants in their writer's time zone",
                             payload.getClass().getName(),
                             value.getClass().getName(),
                             replacement);

@@ -50,7 +50,7 @@ class ChangedValuesTest {
     record Declined(Reason reason) {}
 
     record Numbered(
-            @JsonFormat(shape = JsonFormat.Shape.NUMBER) Reason reason) {}
+            @JsonFormat(shape = JsonFormat.Shape.NUMBER) Reason reason, String message) {}
 
     record Lent(Date due) {}
 
@@ -59,6 +59,15 @@ class ChangedValuesTest {
     record Loans(List<Loan> loans) {}
 
     record Aliased(@JsonAlias("due") String dueOn, String note) {}
+
+    public static class Rows {
+        public List<Integer> rows = List.of();
+
+        public int getHighest() {
+            rows.sort(null);
+            return rows.get(rows.size() - 1);
+        }
+    }
 
     static List<Codec> codecs() {
         return List.of(
@@ -81,8 +90,8 @@ class ChangedValuesTest {
                     .isInstanceOf(CodecException.class)
                     .hasMessageContainingAll("FRAUD would arrive as NO_FUNDS", "@JsonProperty");
         }
-        for (Object payload :
-                List.of(new Declined(Reason.NO_FUNDS), new Declined(Reason.EXPIRED), new Numbered(Reason.FRAUD))) {
+        for (Object payload : List.of(
+                new Declined(Reason.NO_FUNDS), new Declined(Reason.EXPIRED), new Numbered(Reason.FRAUD, "Declined"))) {
             assertThat(codec.decode(codec.encode(payload), payload.getClass())).isEqualTo(payload);
         }
         assertThat(new Jackson2Codec().encode(new Declined(Reason.FRAUD))).contains("FRAUD");
@@ -93,6 +102,11 @@ class ChangedValuesTest {
     void a_shared_json_value_is_refused(Codec codec) {
         assertThatThrownBy(() -> codec.encode(List.of(Code.FIRST, Code.SECOND)))
                 .hasMessageContaining("SECOND would arrive as FIRST");
+    }
+
+    @Test
+    void detecting_the_default_codec_causes_no_warning() {
+        assertThat(logOf(Codecs::detect)).doesNotContain("Probe");
     }
 
     @ParameterizedTest
@@ -128,7 +142,23 @@ class ChangedValuesTest {
                 .isEmpty();
     }
 
+    @ParameterizedTest
+    @MethodSource("codecs")
+    void no_getter_of_the_decoded_object_is_called(Codec codec) {
+        assertThat(codec.decode("{\"rows\":[3,1,2],\"old\":1}", Rows.class).rows)
+                .containsExactly(3, 1, 2);
+    }
+
     private static String log(Runnable action) {
+        return String.join(
+                "\n",
+                logOf(action)
+                        .lines()
+                        .filter(line -> line.contains("ValuesTest$"))
+                        .toList());
+    }
+
+    private static String logOf(Runnable action) {
         PrintStream original = System.err;
         ByteArrayOutputStream log = new ByteArrayOutputStream();
         System.setErr(new PrintStream(log, true, UTF_8));
@@ -137,11 +167,6 @@ class ChangedValuesTest {
         } finally {
             System.setErr(original);
         }
-        return String.join(
-                "\n",
-                log.toString(UTF_8)
-                        .lines()
-                        .filter(line -> line.contains("ValuesTest$"))
-                        .toList());
+        return log.toString(UTF_8);
     }
 }

@@ -50,7 +50,9 @@ class ChangedPayloadTest {
         Upcaster orderPlacedRevision2() {
             return Upcaster.ofMap("order.placed", 1, order -> {
                 order.putIfAbsent("quantity", 1);
-                order.putIfAbsent("product", order.remove("item"));
+                if (order.containsKey("item")) {
+                    order.put("product", order.remove("item"));
+                }
             });
         }
         // end
