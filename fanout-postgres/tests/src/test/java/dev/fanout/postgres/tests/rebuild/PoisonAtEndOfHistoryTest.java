@@ -89,15 +89,19 @@ class PoisonAtEndOfHistoryTest {
     }
 
     @Test
-    void a_version_that_fails_for_all_entities_is_parked() throws Exception {
+    void a_new_bug_in_all_entities_waits_for_its_fix() throws Exception {
         settings = settings.undecidedFor(Duration.ofSeconds(1));
         start(1);
         append(IntStream.range(0, 400).map(i -> i % 100));
         fails = event -> event.version() == 3;
         fanout.rebuilds().start(CHILD);
 
-        assertThat(result().parked()).isEqualTo(100);
+        await().atMost(Engines.PATIENCE).until(() -> latest().cause().orElse("").contains("cannot tell poison events"));
         assertThat(rows()).isEqualTo(200);
+        fails = event -> false;
+
+        assertThat(result().parked()).isZero();
+        assertThat(rows()).isEqualTo(400);
     }
 
     @Test
