@@ -28,7 +28,8 @@ import java.util.stream.LongStream;
  *
  * <ul>
  *   <li>The event, or an earlier one of its entity, is parked, or has failed and not succeeded since.
- *   <li>At least 8 first attempts in a row have failed for at least 5 seconds, and no oldest event has succeeded since.
+ *   <li>At least 8 first attempts in a row have failed for at least 5 seconds, and no oldest event has succeeded since. Once
+ *       an owner has waited that long, 8 failures in a row suffice.
  * </ul>
  */
 final class OrderChecker {
@@ -57,6 +58,7 @@ final class OrderChecker {
         final BitSet failed = new BitSet();
         int failuresInRow;
         long failingSince;
+        boolean hasWaited;
     }
 
     OrderChecker(ViolationReporter violations, AppendOrder order, LogModel logs, LeaseModel leases, LongSupplier now) {
@@ -122,9 +124,9 @@ final class OrderChecker {
     private void notePassed(AttachmentModel target, FirstAttempts attempts, Committed event) {
         Progress known = progressOf(target);
         boolean strict = target.child.isStrict();
-        boolean mayProbe = !strict
-                && attempts.failuresInRow >= FAILURES_BEFORE_PROBING
-                && now.getAsLong() - attempts.failingSince >= NANOS_BEFORE_PROBING;
+        boolean keepsFailing = attempts.failuresInRow >= FAILURES_BEFORE_PROBING;
+        attempts.hasWaited |= keepsFailing && now.getAsLong() - attempts.failingSince >= NANOS_BEFORE_PROBING;
+        boolean mayProbe = !strict && keepsFailing && attempts.hasWaited;
         Map<EntityRef, Long> blockedFrom = strict ? Map.of() : blockedVersions(target);
         boolean isOldest = true;
         for (int i = known.applied.nextClearBit(0); i < event.index(); i = known.applied.nextClearBit(i + 1)) {
