@@ -205,6 +205,9 @@ public final class GenerationComparison {
             caveat = "; if the projection joins entities, the order of the replay may be the cause";
         } else if (replay == Replay.IN_APPEND_ORDER && inTransit) {
             caveat = "; if the projection joins entities, events that are still being delivered may be the cause";
+        } else if (replay == Replay.IN_APPEND_ORDER) {
+            caveat =
+                    "; if the projection joins entities, overlapping transactions may be the cause, because a replay can swap them";
         }
         return Optional.of(String.format(
                 Locale.ROOT,

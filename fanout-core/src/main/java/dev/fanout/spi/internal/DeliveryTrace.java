@@ -6,6 +6,7 @@ import dev.fanout.Inspector;
 import dev.fanout.Inspector.Delivery;
 import dev.fanout.Inspector.Delivery.State;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A {@link Delivery} with the details that the command line and the console show.
@@ -31,6 +32,20 @@ public record DeliveryTrace(Delivery delivery, long nextVersion, List<Long> disc
                 : inspector.deliveries(entity).stream()
                         .map(delivery -> new DeliveryTrace(delivery, delivery.appliedVersion() + 1, List.of()))
                         .toList();
+    }
+
+    /** Returns the cause with which an event of the entity has failed last, if the child still retries that event. */
+    public Optional<String> failure(Inspector inspector, EntityRef entity) {
+        if (!(inspector instanceof Source source) || !(isWaiting() || delivery.state() == State.REBUILDING)) {
+            return Optional.empty();
+        }
+        return source.failures(delivery.child()).stream()
+                .filter(failure -> failure.event() != null
+                        && failure.event().entity().equals(entity)
+                        && failure.event().version() > delivery.appliedVersion()
+                        && !discardedVersions.contains(failure.event().version()))
+                .map(failure -> failure.failed().cause())
+                .findFirst();
     }
 
     /** Returns whether the child has applied or given up the latest event that it takes. */

@@ -62,16 +62,20 @@ final class TraceCommand implements Action {
         List<DeliveryTrace> traces = DeliveryTrace.read(session.fanout().inspect(), entity);
         for (DeliveryTrace trace : traces) {
             Inspector.Delivery delivery = trace.delivery();
-            Optional<String> cause = delivery.state() == Inspector.Delivery.State.PARKED
+            boolean parked = delivery.state() == Inspector.Delivery.State.PARKED;
+            Optional<String> cause = parked
                     ? session.fanout()
                             .children()
                             .parked(delivery.child(), entity)
                             .map(ParkedEntity::cause)
-                    : Optional.empty();
+                    : trace.failure(session.fanout().inspect(), entity);
             children.add(
-                    delivery.child(), state(trace), delivery.appliedVersion(), Text.summary(cause.orElse(""), 200));
+                    delivery.child(),
+                    cause.isPresent() && !parked ? "failing" : state(trace),
+                    delivery.appliedVersion(),
+                    Text.summary(cause.orElse(""), 200));
             cause.filter(text -> !text.equals(Text.summary(text, 200))).ifPresent(text -> {
-                causes.addAll(List.of("", "Parked in " + delivery.child() + ":"));
+                causes.addAll(List.of("", (parked ? "Parked in " : "Failing in ") + delivery.child() + ":"));
                 causes.addAll(Text.labelled("  ", text));
             });
             deliveries.add(Json.object(

@@ -208,7 +208,10 @@ class DiscardEventTest {
     @Test
     void the_command_of_the_status_gives_an_event_up_again_in_each_rebuild() throws Exception {
         append(EntityRef.of("strict", "1"), "Throws", "Good");
+        eventually(() -> run("trace strict 1").out().contains("Failing in strict:"));
+        assertThat(run("trace strict 1").out()).containsPattern("strict +failing .*too long");
         followStatus("strict");
+        assertThat(run("trace strict 1").out()).doesNotContain("too long");
 
         node.rebuilds().start("strict");
         followStatus("strict");

@@ -117,7 +117,10 @@ final class EntityPage {
         Optional<ParkedEntity> parked = delivery.state() == Inspector.Delivery.State.PARKED
                 ? exchange.fanout().children().parked(delivery.child(), entity)
                 : Optional.empty();
+        Optional<String> failure = trace.failure(exchange.fanout().inspect(), entity);
+        badge = failure.isPresent() ? Badge.bad("Failing") : badge;
         return new Model()
+                .with("failure", failure.orElse(""))
                 .with("child", delivery.child())
                 .with("url", exchange.childUrl(delivery.child()))
                 .with("badge", (trace.isDiscarded() ? Badge.warn("Discarded") : badge).model())
