@@ -196,7 +196,7 @@ final class ChildProblemFinder {
                                 "Requeue or discard the parked events" + rebuild)));
     }
 
-    /** Returns the event that holds a rebuild, unless the store may be the cause and the order is not strict. */
+    /** Returns the event that holds a rebuild, or has failed last. */
     private Optional<FailedEvent> heldAt(Subject child) {
         return store.extension(FailureFacts.class).stream()
                 .flatMap(facts -> facts.read(child.attachment()).stream())
@@ -204,8 +204,6 @@ final class ChildProblemFinder {
                         .limit(1)
                         .anyMatch(one -> one.partition() == failure.failed().partition()))
                 .flatMap(failure -> Stream.ofNullable(failure.event()))
-                .filter(event ->
-                        isStrict(child) || (event.suspect() && child.failing().size() == 1))
                 .findFirst();
     }
 
@@ -228,7 +226,9 @@ final class ChildProblemFinder {
         }
         String name = child.attachment().declared();
         Optional<FailedEvent> held = backfilling && stalled.isEmpty() ? heldAt(child) : Optional.empty();
-        String discard = held.map(event -> " Only if the event can never succeed, continue without it: `"
+        String discard = held.filter(event ->
+                        isStrict(child) || (event.suspect() && child.failing().size() == 1))
+                .map(event -> " Only if the event can never succeed, continue without it: `"
                         + ProblemText.discardCommand(child.name(), event) + "`.")
                 .orElse("");
         return stalled.or(() -> backfilling && !child.attachment().paused() ? child.currentFailure() : Optional.empty())
@@ -236,9 +236,7 @@ final class ChildProblemFinder {
                         backfilling && (stalled.isPresent() || child.isStuck()),
                         child.name(),
                         "the rebuild of " + name + " is failing"
-                                + held.filter(event -> isStrict(child))
-                                        .map(ChildProblemFinder::naming)
-                                        .orElse(""),
+                                + held.map(ChildProblemFinder::naming).orElse(""),
                         firstLine(cause),
                         "Fix the cause; the rebuild retries by itself. To give up, run `fanout rebuild --cancel " + name
                                 + "`." + discard));

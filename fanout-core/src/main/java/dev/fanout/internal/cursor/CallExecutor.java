@@ -30,7 +30,8 @@ record CallExecutor(
         CursorCheckpointer checkpointer,
         CrashGuard crashGuard,
         PoolLimiter.Caller pool,
-        CursorReporter reporter) {
+        CursorReporter reporter,
+        OrderMonitor order) {
 
     /** What the projection takes. Until that is known, it gets batches. */
     enum Input {
@@ -65,6 +66,7 @@ record CallExecutor(
             return new DeliveryResult(List.of(filterFailure), false);
         }
         boolean perEvent = input == Input.SINGLE_EVENTS;
+        order.before(call);
         return crashGuard.run(call, perEvent, () -> invoke(call, perEvent, nanos), onStoreFailure);
     }
 
@@ -89,6 +91,7 @@ record CallExecutor(
     }
 
     void complete(Call call, DeliveryResult result) {
+        order.after(call, result);
         dispatcher.complete(call, result).ifPresent(reporter::retrySucceeded);
     }
 }

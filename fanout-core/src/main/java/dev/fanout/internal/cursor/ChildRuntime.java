@@ -6,6 +6,7 @@ import dev.fanout.DeliveryContext;
 import dev.fanout.internal.delivery.BatchDelivery;
 import dev.fanout.internal.failure.ChildHealth;
 import dev.fanout.internal.topology.ChildFilter;
+import dev.fanout.internal.topology.EntityOrder;
 import dev.fanout.internal.topology.RejectionGuard;
 import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.internal.engine.PeriodicWork;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param deliveryContext sets the application's context around the projection; null if it has none
  * @param serial whether its transactions run one at a time across all partitions and processes
  * @param ordered whether the child gets each tenant's events in the order of the log, also across entities
+ * @param entityOrder classifies the child by the latest layout
  */
 public record ChildRuntime<T>(
         ChildSpec<T> spec,
@@ -45,7 +47,8 @@ public record ChildRuntime<T>(
         @Nullable DeliveryContext deliveryContext,
         PeriodicWork periodicWork,
         boolean serial,
-        boolean ordered) {
+        boolean ordered,
+        Supplier<EntityOrder> entityOrder) {
 
     /** Returns a runtime for a backfill. Its filter MUST include the parents', which history events have not passed. */
     public ChildRuntime<T> forBackfill(ChildFilter filter, ChildSpec<T> projection) {
@@ -64,6 +67,7 @@ public record ChildRuntime<T>(
                 deliveryContext,
                 periodicWork,
                 serial,
-                ordered);
+                ordered,
+                entityOrder);
     }
 }

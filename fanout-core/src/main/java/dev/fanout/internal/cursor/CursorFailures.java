@@ -23,7 +23,8 @@ record CursorFailures(
         WindowReader reader,
         ParkedRedelivery redelivery,
         ChildTombstoneRouter tombstones,
-        CursorReporter reporter) {
+        CursorReporter reporter,
+        OrderMonitor order) {
 
     /** Handles the calls that have failed since the last time, and returns whether there were any. */
     boolean handleCalls() {
@@ -46,7 +47,7 @@ record CursorFailures(
             if (record != null && outcome instanceof Outcome.Unknown && tombstones.decline(record)) {
                 reporter.declined(record);
             } else if (record != null && dispatcher.heldAttempts(record.event()) > 0) {
-                // The status takes a checkpoint that follows the report for a recovery.
+                // The status counts a failure as over once a checkpoint follows it, so the checkpoint MUST come first.
                 checkpointer.flush();
                 retries.hold(outcome, record, dispatcher.heldAttempts(record.event()));
             } else {
@@ -60,18 +61,19 @@ record CursorFailures(
                 retries.report(outcome, null);
             }
         } else if (culprit.isRedelivery()) {
+            order.failed(culprit.record(), true);
             parking.park(
                     failed,
                     culprit,
                     1,
                     redelivery.executedRequest(culprit.record().entityNo()));
         } else {
-            OptionalInt poisonAfter =
-                    retries.countFailure(failed.call(), culprit, outcome, window.ready(), redelivery.isSealed());
-            if (retries.mayBePoisonInHistory(outcome)
-                    && (poisonAfter.isPresent() || !failed.call().isRetry())) {
-                // The back-off would need hours for thousands of poison events. In an outage, the page limits these
-                // calls.
+            boolean blamed = retries.failedBefore(culprit.record(), outcome);
+            OptionalInt poisonAfter = retries.countFailure(
+                    failed.call(), culprit, outcome, blamed, window.ready(), redelivery.isSealed());
+            order.failed(culprit.record(), poisonAfter.isPresent());
+            if (retries.mayBePoisonInHistory(outcome) && (blamed || poisonAfter.isPresent())) {
+                // The back-off would need hours for thousands of poison events.
                 dispatcher.resumeAfter(failed.call());
             }
             if (poisonAfter.isPresent()) {

@@ -16,11 +16,11 @@ import dev.fanout.internal.delivery.TimeSlice;
 import dev.fanout.internal.delivery.TransactionalDelivery;
 import dev.fanout.internal.dispatch.CallSizePolicy;
 import dev.fanout.internal.dispatch.Dispatcher;
+import dev.fanout.internal.dispatch.HoldPolicy;
 import dev.fanout.internal.dispatch.SkippedRecords;
 import dev.fanout.internal.dispatch.Window;
 import dev.fanout.internal.failure.CallBudget;
 import dev.fanout.internal.failure.FailurePolicy;
-import dev.fanout.internal.failure.PoisonEvidence;
 import dev.fanout.internal.failure.RetryTracker;
 import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
@@ -28,13 +28,16 @@ import dev.fanout.internal.log.PartitionReader;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.WorkerHandle;
 import dev.fanout.internal.topology.DeliveryGaps;
+import dev.fanout.internal.topology.EntityOrder;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
+import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.GateCommits;
 import dev.fanout.spi.internal.engine.PeriodicWork;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.function.Predicate;
 
 /**
  * The factory of a partition's {@link CursorWorker}. It gives each part the collaborators that it uses, and no part refers to it.
@@ -51,12 +54,12 @@ public record PartitionDelivery<T>(
 
     /** Creates a worker that reads the log. */
     public CursorWorker createWorker(LogCache logCache, Settings settings, WorkerHandle handle) {
-        return createWorker(logCache, settings, handle, (record, failure, attempts) -> false);
+        return createWorker(logCache, settings, handle, record -> false);
     }
 
-    /** Creates the worker. A rebuild passes a cache, retry settings and evidence of its own. */
+    /** Creates the worker. A rebuild passes a cache and retry settings of its own, and knows which events failed before it. */
     public CursorWorker createWorker(
-            LogCache logCache, Settings settings, WorkerHandle handle, PoisonEvidence evidence) {
+            LogCache logCache, Settings settings, WorkerHandle handle, Predicate<LogRecord> failedBefore) {
         ChildSpec<T> spec = child.spec();
         String name = attachment.child();
         int number = source.partition();
@@ -76,7 +79,7 @@ public record PartitionDelivery<T>(
 
         var backoff = new Backoff(node.platform(), settings.retryBackoff(), settings.retryBackoffCap());
         var tracker = new RetryTracker(child.childHealth(), settings, backoff, FailurePolicy.of(spec, settings));
-        var retries = new PendingRetries(partition, tracker, backoff, reporter, evidence);
+        var retries = new PendingRetries(partition, tracker, backoff, reporter, failedBefore);
         var window = new Window(node.memoryBudget(), mode.target().threads(), spec.isLatestOnly());
         var crashGuard = new CrashGuard(partition, mode, window, timeout, spec.isStrictOrder(), node.runningSuspect());
         boolean startsSlowly = mode.callsProjection() && !child.periodicWork().limitsItsCalls();
@@ -86,10 +89,21 @@ public record PartitionDelivery<T>(
             sizes.disableBatches();
         }
         var budget = new CallBudget(mode.target().threads(), settings, partition.now());
-        var dispatcher =
-                new Dispatcher(window, mode.target(), sizes, budget, tracker, node.platform(), crashGuard::isIsolated);
+        var holding = new HoldPolicy(tracker.policy(), () -> child.entityOrder().get() == EntityOrder.JOINS, settings);
+        boolean inLogOrder = spec.isStrictOrder() || (child.ordered() && partition.readsHistory());
+        var dispatcher = new Dispatcher(
+                window,
+                mode.target(),
+                sizes,
+                budget,
+                holding,
+                inLogOrder,
+                tracker,
+                node.platform(),
+                crashGuard::isIsolated);
 
-        BatchDelivery delivery = delivery(partition, cursor, invoker, () -> {
+        var order = new OrderMonitor(partition, window, tracker, child);
+        BatchDelivery delivery = delivery(partition, cursor, invoker, order, () -> {
             dispatcher.conflicted();
             reporter.conflicted();
         });
@@ -116,12 +130,12 @@ public record PartitionDelivery<T>(
         var rates = spec.kind() == ChildSpec.Kind.QUEUE ? null : node.rateLimiter();
         var limits = new CallLimits(partition, dispatcher, rates, pool, crashGuard, log);
         var executor = new CallExecutor(
-                partition, spec, mode, delivery, invoker, dispatcher, checkpointer, crashGuard, pool, reporter);
+                partition, spec, mode, delivery, invoker, dispatcher, checkpointer, crashGuard, pool, reporter, order);
         var runner = new CallRunner(partition, mode, window, dispatcher, limits, executor, reader, scheduler, handle);
         var parking =
                 new EntityParking(partition, window, dispatcher, checkpointer, crashGuard, tracker.policy(), reporter);
         var failures = new CursorFailures(
-                window, dispatcher, retries, parking, checkpointer, reader, redelivery, tombstones, reporter);
+                window, dispatcher, retries, parking, checkpointer, reader, redelivery, tombstones, reporter, order);
         var loop = new DeliveryLoop(
                 window, reader, redelivery, limits, runner, delivery, failures, retries, checkpointer, crashGuard);
         return new CursorWorker(partition, node, handle, log, cursor, reporter, loop);
@@ -142,13 +156,24 @@ public record PartitionDelivery<T>(
     }
 
     private BatchDelivery delivery(
-            OwnedPartition partition, CursorState cursor, ProjectionInvoker invoker, Runnable onConflict) {
+            OwnedPartition partition,
+            CursorState cursor,
+            ProjectionInvoker invoker,
+            OrderMonitor order,
+            Runnable onConflict) {
         var context = child.deliveryContext();
         var transactional = child.intercepted().transactional();
         if (transactional != null) {
             // Transactions are limited per name. A new generation has its own, so it catches up while the child waits.
             return new TransactionalDelivery<>(
-                    attachment.child(), transactional, invoker, store.cursors(), context, child.serial(), onConflict);
+                    attachment.child(),
+                    transactional,
+                    invoker,
+                    store.cursors(),
+                    context,
+                    child.serial(),
+                    onConflict,
+                    order::warning);
         }
         var external = child.intercepted().projection();
         if (external != null) {

@@ -7,7 +7,7 @@ import dev.fanout.internal.dispatch.Call;
 import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.internal.failure.ChildHealth;
 import dev.fanout.internal.failure.FailurePolicy;
-import dev.fanout.internal.failure.PoisonEvidence;
+import dev.fanout.internal.failure.FailureState.Fact;
 import dev.fanout.internal.failure.RetryTracker;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.Deadline;
@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Knows what waits for another attempt: single entities in their backoff, or the whole partition in a <em>pause</em>. */
@@ -34,7 +35,7 @@ final class PendingRetries {
     private final RetryTracker tracker;
     private final Backoff backoff;
     private final CursorReporter reporter;
-    private final PoisonEvidence evidence;
+    private final Predicate<LogRecord> failedBefore;
 
     /** The version of the event that caused the last pause, by entity. At most one entry. */
     private Map<Long, Long> pausedBy = Map.of();
@@ -48,8 +49,8 @@ final class PendingRetries {
             RetryTracker tracker,
             Backoff backoff,
             CursorReporter reporter,
-            PoisonEvidence evidence) {
-        this.evidence = evidence;
+            Predicate<LogRecord> failedBefore) {
+        this.failedBefore = failedBefore;
         this.partition = partition;
         this.tracker = tracker;
         this.backoff = backoff;
@@ -59,24 +60,22 @@ final class PendingRetries {
     /**
      * Counts a failed attempt. Returns the number of attempts if the event is poison, and otherwise starts its backoff.
      *
+     * @param blamed the result of {@link #failedBefore}
      * @param ready the number of other entities that are ready
      * @param sealed whether a repartition waits for this partition
      */
-    OptionalInt countFailure(Call call, Slot culprit, Outcome failure, int ready, boolean sealed) {
+    OptionalInt countFailure(Call call, Slot culprit, Outcome failure, boolean blamed, int ready, boolean sealed) {
         long now = partition.now();
         int attempts = tracker.failed(culprit.record(), failure, now, culprit.pageSucceeded());
         boolean suspect = mayBePoisonInHistory(failure);
-        if (suspect
-                && isBlamed(call, culprit.record(), failure, attempts)
-                && attempts >= partition.settings().attempts()) {
-            tracker.drop(culprit.record().entityNo());
-            return OptionalInt.of(attempts);
-        }
+        long entity = culprit.record().entityNo();
+        tracker.add(entity, Fact.FAILED_BEFORE, blamed);
+        tracker.add(entity, Fact.PASSED_IN_HISTORY, suspect && tracker.othersSucceeded(entity, call.failedSequence()));
         // With little traffic, nothing else can succeed to rule out an outage.
         // A new generation can wait, and must not go live by parking what an outage has rejected.
         int few = partition.attachment().isCopy() ? 1 : ChildHealth.MAX_POISON_ENTITIES;
         boolean isQuiet = tracker.size() + ready <= few && (suspect || tracker.rulesOutOutage(now));
-        boolean poison = tracker.takeIfPoison(culprit.record().entityNo(), now, isQuiet, sealed && ready == 0);
+        boolean poison = tracker.takeIfPoison(entity, now, isQuiet, sealed && ready == 0);
         return poison ? OptionalInt.of(attempts) : OptionalInt.empty();
     }
 
@@ -85,11 +84,10 @@ final class PendingRetries {
         return partition.readsHistory() && !tracker.policy().suggestsOutage(failure);
     }
 
-    /** MUST NOT throw, because the caller has yet to release the failed call. */
-    private boolean isBlamed(Call call, LogRecord record, Outcome failure, int attempts) {
+    /** Returns whether a rebuild's event failed before it too. MUST NOT throw: the caller has yet to release the call. */
+    boolean failedBefore(LogRecord record, Outcome failure) {
         try {
-            return tracker.othersSucceeded(record.entityNo(), call.failedSequence())
-                    || evidence.blames(record, failure, attempts);
+            return mayBePoisonInHistory(failure) && failedBefore.test(record);
         } catch (RuntimeException unavailable) {
             LOG.debug(
                     "child={} judges a failure at its next attempt",
@@ -124,7 +122,7 @@ final class PendingRetries {
         return NextStep.after(length);
     }
 
-    /** Pauses a partition with a strict order. Records that the filter settles meanwhile do not reset the backoff. */
+    /** Pauses a partition that an event holds. Records that the filter settles meanwhile do not reset the backoff. */
     void hold(Outcome failure, LogRecord record, int attempts) {
         pauses = attempts - 1;
         pause(failure, record);

@@ -149,7 +149,7 @@ final class WindowReader {
     /** Returns whether tenants share a slow handler, and must take turns. */
     boolean isShared() {
         return hasTenants
-                && !retryTracker.policy().strictOrder()
+                && !dispatcher.isInLogOrder()
                 && dispatcher.isSlow()
                 && !log.source().needsVerification();
     }

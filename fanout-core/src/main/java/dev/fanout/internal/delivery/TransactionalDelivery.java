@@ -2,6 +2,7 @@
 package dev.fanout.internal.delivery;
 
 import dev.fanout.DeliveryContext;
+import dev.fanout.Status.Problem;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.internal.runtime.ContextCalls;
@@ -12,6 +13,7 @@ import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.internal.engine.DeliveryTransaction;
 import dev.fanout.spi.internal.engine.SharedTransaction;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param context opened around the transaction; all events of a batch then have one tenant
  * @param serial whether each transaction waits for the child's others, in all processes
  * @param onConflict records that events could not share a transaction
+ * @param warning supplies the problem that the next transaction stores, if any
  */
 public record TransactionalDelivery<T>(
         String child,
@@ -39,7 +42,8 @@ public record TransactionalDelivery<T>(
         Cursors<T> cursors,
         @Nullable DeliveryContext context,
         boolean serial,
-        Runnable onConflict)
+        Runnable onConflict,
+        Supplier<@Nullable Problem> warning)
         implements BatchDelivery {
 
     @Override
@@ -70,7 +74,9 @@ public record TransactionalDelivery<T>(
             try {
                 Cursors.Delivery<T> work = tx -> apply(tx, commits);
                 committed = cursors.advance(
-                        child, new DeliveryTransaction<>(work, invoker.timeout, serial, batch.slice()::mayStart));
+                        child,
+                        new DeliveryTransaction<>(
+                                work, invoker.timeout, serial, batch.slice()::mayStart, warning.get()));
             } catch (StoreUnavailableException | FencedException | ForgottenException known) {
                 throw known;
             } catch (RuntimeException failure) {

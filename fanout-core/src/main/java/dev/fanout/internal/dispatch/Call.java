@@ -43,6 +43,7 @@ public final class Call {
     int settled;
 
     long failedSequence;
+    boolean keepsOrder;
 
     Call(Kind kind, boolean isIsolated, long begun, long failureSequence) {
         this.kind = kind;
@@ -66,6 +67,11 @@ public final class Call {
     /** Returns whether the call has one event, and began while no other was running. */
     public boolean isIsolated() {
         return isIsolated;
+    }
+
+    /** Returns whether the call passes only the events of failing entities. */
+    public boolean keepsOrder() {
+        return keepsOrder;
     }
 
     public boolean isRetry() {

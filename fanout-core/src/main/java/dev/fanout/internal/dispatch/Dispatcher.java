@@ -65,6 +65,8 @@ public final class Dispatcher {
     private final CallSizePolicy sizer;
     private final CallBudget budget;
     private final SamplingPolicy sampling;
+    private final HoldPolicy holding;
+    private final boolean inLogOrder;
     private final RetryTracker retryTracker;
     private final Platform platform;
     private final BooleanSupplier isolated;
@@ -84,17 +86,24 @@ public final class Dispatcher {
     /** The tenant that was left out of the last call, and gets the next. */
     private @Nullable String trailingTenant;
 
-    /** The event that has last held a partition with a strict order. */
+    /** The event that has last held the partition. */
     private @Nullable UUID heldEvent;
 
     private int heldAttempts;
+    private boolean isHeld;
 
-    /** Creates a dispatcher, which hands out one event at a time while the partition is {@code isolated}. */
+    /**
+     * Creates a dispatcher, which hands out one event at a time while the partition is {@code isolated}.
+     *
+     * @param inLogOrder whether tenants take no turns, and no samples are taken
+     */
     public Dispatcher(
             Window window,
             Target target,
             CallSizePolicy sizer,
             CallBudget budget,
+            HoldPolicy holding,
+            boolean inLogOrder,
             RetryTracker retryTracker,
             Platform platform,
             BooleanSupplier isolated) {
@@ -103,6 +112,8 @@ public final class Dispatcher {
         this.sizer = sizer;
         this.budget = budget;
         this.sampling = new SamplingPolicy(target, budget);
+        this.holding = holding;
+        this.inLogOrder = inLogOrder;
         this.retryTracker = retryTracker;
         this.platform = platform;
         this.isolated = isolated;
@@ -128,11 +139,12 @@ public final class Dispatcher {
             Call.Kind kind = turn == Turn.RETRY ? Call.Kind.RETRY : kindOfFirstAttempt();
             Call call = new Call(
                     kind, isolated.getAsBoolean(), now, retryTracker.health().failureSequence());
+            call.keepsOrder = keepsOrder();
             boolean single = call.isIsolated() || target.oneEvent() || (perEvent && target.isConcurrent());
             int limit = single ? 1 : Math.min(permits, sizer.events(perEvent, isShared));
             if (turn == Turn.RETRY) {
                 takeRetries(call, limit, perEvent || target.isConcurrent() ? 1 : budget.retriesPerCall());
-            } else if (retryTracker.policy().strictOrder()) {
+            } else if ((inLogOrder || isHeld) && kind == Call.Kind.OLDEST) {
                 takeInLogOrder(call, limit);
             } else {
                 takeFirstAttempts(call, limit);
@@ -174,6 +186,11 @@ public final class Dispatcher {
         return target.ordered() && !sampling.isActive();
     }
 
+    /** Returns whether tenants never take turns. */
+    public boolean isInLogOrder() {
+        return inLogOrder;
+    }
+
     /** Parked entities take turns with the others, which hold the cursor back. */
     private void takeRetries(Call call, int limit, int entities) {
         parkedFirst = !parkedFirst;
@@ -195,7 +212,7 @@ public final class Dispatcher {
 
     private Call.Kind kindOfFirstAttempt() {
         sampledLast = sampling.isActive() && !sampledLast;
-        wantsSample.compareAndSet(false, sampledLast);
+        wantsSample.compareAndSet(false, sampledLast || sampling.isWaiting());
         return sampledLast ? Call.Kind.SAMPLE : Call.Kind.OLDEST;
     }
 
@@ -224,8 +241,9 @@ public final class Dispatcher {
         }
     }
 
-    /** With a strict order tenants take no turns, so that every attempt stops at the same event. */
+    /** Every attempt in a held partition stops at the same event, and a replay keeps the order across tenants. */
     private void takeInLogOrder(Call call, int limit) {
+        trailingTenant = null;
         EntityQueue entity = window.ready.oldest();
         String tenant = entity != null && target.oneTenant() ? entity.tenant : null;
         while (entity != null && (tenant == null || tenant.equals(entity.tenant)) && takeNext(call, entity, limit)) {
@@ -290,16 +308,15 @@ public final class Dispatcher {
         Outcome failure = result.failure();
         // Classifying runs the application's getCause() and getMessage(), so it stays outside the lock.
         boolean pauses = FailurePolicy.pausesPartition(failure);
-        // An entity that was parked before the order became strict stays parked.
-        boolean holds = failure != null
-                && retryTracker.policy().strictOrder()
-                && !call.slots.get(result.acknowledged()).isRedelivery();
+        boolean holds = failure != null && holds(call, result, failure);
         Evidence evidence = failure == null || pauses || holds ? Evidence.NONE : evidenceOf(first, failure);
         synchronized (window) {
             long now = platform.nanoTime();
             if (failure == null || !target.rollsBack()) {
                 window.acknowledge(call, result.outcomes(), Map.of());
             }
+            isHeld = holds || (isHeld && call.settled == 0 && failure == null);
+            holding.settled(call);
             boolean succeeded = recordSuccesses(call, result.outcomes());
             if (succeeded) {
                 budget.targetSucceeded();
@@ -307,7 +324,9 @@ public final class Dispatcher {
             }
             evidence = failure == null && succeeded ? Evidence.SUCCESS : evidence;
             boolean othersWait = window.ready.entities() > 0 || call.entities.size() > 1;
-            sampling.ended(call, succeeded, evidence == Evidence.FAILURE, othersWait, now);
+            if (!inLogOrder) {
+                sampling.ended(call, succeeded, evidence == Evidence.FAILURE, othersWait, now);
+            }
             Turn turn = call.isRetry() ? Turn.RETRY : Turn.FIRST_ATTEMPT;
             budget.ended(turn, call.entities.size(), evidence, window.ready.entities() > 0, call.begun, now);
             retryShare.ended(call, poolLimited, now);
@@ -328,6 +347,14 @@ public final class Dispatcher {
             retryTracker.health().recovered(now);
             return OptionalInt.of(retries);
         }
+    }
+
+    /** An entity that is parked stays parked. */
+    private boolean holds(Call call, DeliveryResult result, Outcome failure) {
+        Slot slot = call.slots.get(result.acknowledged());
+        boolean isCulprit = call.slots.size() == 1 || !result.failedAsWhole();
+        return holding.holds(failure, isCulprit ? slot.record.event().id() : null, platform.nanoTime())
+                && !slot.isRedelivery();
     }
 
     /** A parked event that fails as before says nothing about the target. */
@@ -382,7 +409,7 @@ public final class Dispatcher {
     }
 
     /**
-     * Pauses a partition with a strict order, once the failing event is known and the events before it are settled. Until
+     * Pauses the partition, once the failing event is known and the events before it are settled. Until
      * then, smaller calls repeat the events.
      */
     private Call.Failure hold(Call call, DeliveryResult result, Outcome failure, boolean requestsPause) {
@@ -403,7 +430,7 @@ public final class Dispatcher {
         return new Call.Failure(call, failure, null, false);
     }
 
-    /** Returns how often an event has held a partition with a strict order. */
+    /** Returns how often an event has held the partition. */
     public int heldAttempts(Event event) {
         return event.id().equals(heldEvent) ? heldAttempts : 0;
     }

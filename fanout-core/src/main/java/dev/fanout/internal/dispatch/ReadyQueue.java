@@ -27,6 +27,10 @@ final class ReadyQueue {
             new TreeSet<>((a, b) -> a.turn == b.turn ? Long.compare(b.no, a.no) : Long.compare(a.turn, b.turn));
 
     private final Map<String, Tenant> tenants = new HashMap<>();
+
+    /** The entities of all tenants. It is kept only once {@link #oldest} needs it. */
+    private @Nullable NavigableSet<EntityQueue> all;
+
     private Map<String, Long> limits = Map.of();
     private long clock;
     private long created;
@@ -71,6 +75,9 @@ final class ReadyQueue {
     void add(EntityQueue entity) {
         Tenant tenant = tenantOf(entity);
         tenant.ready.add(entity);
+        if (all != null) {
+            all.add(entity);
+        }
         schedule(tenant);
         entities++;
     }
@@ -78,6 +85,9 @@ final class ReadyQueue {
     void remove(EntityQueue entity) {
         Tenant tenant = tenantOf(entity);
         tenant.ready.remove(entity);
+        if (all != null) {
+            all.remove(entity);
+        }
         entities--;
         schedule(tenant);
     }
@@ -133,17 +143,28 @@ final class ReadyQueue {
 
     /** Returns the n-th sample of the entities. The queue must not be empty. */
     EntityQueue sample(int n) {
-        List<EntityQueue> all = turns.stream()
+        List<EntityQueue> sorted = turns.stream()
                 .flatMap(tenant -> tenant.ready.stream())
                 .sorted(BY_RANK)
                 .toList();
-        return all.get((int) Dispatcher.samplePosition(n, 0, all.size() - 1));
+        return sorted.get((int) Dispatcher.samplePosition(n, 0, sorted.size() - 1));
     }
 
     /** Returns the first entity in log order, of any tenant; null if there is none. */
     @Nullable
     EntityQueue oldest() {
-        return turns.stream().map(tenant -> tenant.ready.first()).min(BY_RANK).orElse(null);
+        if (turns.size() <= 1 || !limits.isEmpty()) {
+            return turns.stream()
+                    .map(tenant -> tenant.ready.first())
+                    .min(BY_RANK)
+                    .orElse(null);
+        }
+        if (all == null) {
+            NavigableSet<EntityQueue> sorted = new TreeSet<>(BY_RANK);
+            tenants.values().forEach(tenant -> sorted.addAll(tenant.ready));
+            all = sorted;
+        }
+        return all.first();
     }
 
     /** Uses up a turn of the entity's tenant. */

@@ -7,7 +7,8 @@ import java.time.Duration;
 /**
  * Decides when every second call takes a sample from further on in the log. Oldest entities that all fail may share one dead
  * endpoint, and the back-off would need hours to pass thousands of them. A sample breaks the order across entities, so an ordered
- * child takes samples only when the failures have held other events up for five seconds. The dispatcher's lock guards the changes.
+ * child takes samples only when the failures have held other events up for five seconds. It waits only once, until the
+ * failures cease. The dispatcher's lock guards the changes.
  */
 final class SamplingPolicy {
 
@@ -22,6 +23,8 @@ final class SamplingPolicy {
     private int blockingFailures;
 
     private long blockingSince;
+    private long lastFailure;
+    private boolean hasWaited;
     private volatile boolean active;
 
     SamplingPolicy(Dispatcher.Target target, CallBudget budget) {
@@ -39,6 +42,11 @@ final class SamplingPolicy {
         return active;
     }
 
+    /** Returns whether samples are due, apart from the delay. Other tenants' events can be read meanwhile, and keep their order. */
+    boolean isWaiting() {
+        return !active && failures >= FAILURES_IN_A_ROW;
+    }
+
     /** Records the end of a call. It has neither {@code succeeded} nor {@code failed} if it says nothing about the target. */
     void ended(Call call, boolean succeeded, boolean failed, boolean othersWait, long now) {
         boolean isOldest = call.kind == Call.Kind.OLDEST;
@@ -52,13 +60,15 @@ final class SamplingPolicy {
         if (succeeded && call.kind == Call.Kind.SAMPLE) {
             budget.ruleOutOutage();
         }
-        // After a success the back-off has ended, and a read model needs its order more than further samples.
-        if (!othersWait || (succeeded && (isOldest || target.rollsBack()))) {
+        if (!othersWait || (succeeded && isOldest)) {
             blockingFailures = 0;
             active = false;
         } else if (isOldest && failed) {
             blockingSince = blockingFailures++ == 0 ? call.begun : blockingSince;
-            active = failures >= FAILURES_IN_A_ROW && now - blockingSince >= ORDERED_DELAY_NANOS;
+            hasWaited &= blockingFailures > 1 || call.begun - lastFailure < ORDERED_DELAY_NANOS;
+            lastFailure = now;
+            active = failures >= FAILURES_IN_A_ROW && (hasWaited || now - blockingSince >= ORDERED_DELAY_NANOS);
+            hasWaited |= active;
             if (active) {
                 budget.discount(Math.max(0, blockingFailures - FAILURES_IN_A_ROW));
             }

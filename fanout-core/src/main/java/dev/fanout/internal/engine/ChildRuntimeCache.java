@@ -16,6 +16,7 @@ import dev.fanout.internal.queue.QueueDeliveryFactory;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.EngineConfig;
+import dev.fanout.internal.topology.EntityOrder;
 import dev.fanout.internal.topology.LazyGenerationProjection;
 import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.spi.Layout;
@@ -105,6 +106,7 @@ final class ChildRuntimeCache<T> {
         Supplier<ChildFilter> pathFilter =
                 () -> UpstreamChain.requireComplete(spec, engineConfig, childRegistry, layout.get())
                         .childFilter();
+        boolean ordered = isOrdered(child);
         return new ChildRuntime<>(
                 generationSpec,
                 engineConfig.childFilter(spec).checkingSpelling(spec.name()),
@@ -120,7 +122,8 @@ final class ChildRuntimeCache<T> {
                 engineConfig.deliveryContext(spec.name()),
                 engineConfig.periodicWork().getOrDefault(spec.name(), PeriodicWork.NONE),
                 isSerial(spec),
-                isOrdered(child));
+                ordered,
+                () -> EntityOrder.of(spec, child.attachment(), ordered, layout.get(), engineConfig.handlers()));
     }
 
     private boolean isOrdered(Resource.PartitionResource<T> child) {

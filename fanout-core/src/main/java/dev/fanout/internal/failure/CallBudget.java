@@ -156,7 +156,10 @@ public final class CallBudget {
         retries.close();
     }
 
-    /** Takes failures off the back-off, once per run, so that samples that start late have the calls without a pause. */
+    /**
+     * Forgets failures, once between two successes. An ordered child takes its first sample five seconds late, and would otherwise
+     * have used up the calls that need no pause.
+     */
     public void discount(int failures) {
         firstAttempts.failures -= firstAttempts.shortened ? 0 : Math.min(failures, firstAttempts.failures);
         firstAttempts.shortened = true;

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -70,6 +71,13 @@ public record FailurePolicy(
             RuntimeException.class,
             IllegalStateException.class,
             InterruptedException.class);
+
+    /**
+     * The SQLStates that are not about an event's values: a connection or login (08, 28), a cached plan or prepared statement
+     * (0A, 26), a missing object or privilege (3D, 3F, 42), a conflict (40, 55), the server (53, 57, 58), and a read-only
+     * transaction. XX is absent, because extensions use it for invalid values.
+     */
+    private static final Pattern OF_DATABASE = Pattern.compile("(08|0A|26|28|3D|3F|40|42|53|55|57|58)...|25006");
 
     /** The transient failures with which a running store rejects a stale write. */
     private static final Set<String> CONFLICT_RULES =
@@ -246,6 +254,18 @@ public record FailurePolicy(
                 || chain.stream()
                         .anyMatch(link -> link instanceof VersionConflictException
                                 || sqlState(link).matches("2[23]..."));
+    }
+
+    /** Returns the innermost SQLState, if it points to the database and the child retries the failure. */
+    public @Nullable String databaseState(Outcome failure) {
+        return failure instanceof Outcome.Failed failed && !isPermanent(failure)
+                ? Throwables.chain(failed.cause()).stream()
+                        .map(FailurePolicy::sqlState)
+                        .filter(state -> state.length() == 5)
+                        .reduce((outer, inner) -> inner)
+                        .filter(OF_DATABASE.asMatchPredicate())
+                        .orElse(null)
+                : null;
     }
 
     /** Uses reflection, because the core does not depend on JDBC. */

@@ -12,6 +12,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -95,6 +96,12 @@ public final class RetryTracker {
         state.earliestRetryAt = now + AsyncCalls.nanos(settings.retryBackoff());
         state.recoveries = childHealth.recoveries();
         return state.attempts;
+    }
+
+    /** Adds a fact to the failure that was just recorded, if it holds. */
+    public synchronized void add(long entity, Fact fact, boolean holds) {
+        RetryState state = Objects.requireNonNull(failing.get(entity));
+        state.last = state.last.with(fact, holds);
     }
 
     public ChildHealth health() {

@@ -24,6 +24,7 @@ public final class DetachedChildProblems {
             ProblemKind.ITEMS_SKIPPED,
             ProblemKind.ITEMS_UNHANDLED,
             ProblemKind.LATE_START,
+            ProblemKind.ORDER_BROKEN,
             ProblemKind.REBUILD_INCOMPLETE,
             ProblemKind.STORE_UNCHECKED);
 

@@ -109,10 +109,7 @@ public final class PartitionBackfill<T> {
         this.compactionCheck =
                 new CompactionCheck(store, backfillTarget, childRuntime.childFilter(), childRuntime.upcasters());
         var evidence = new BackfillEvidence(
-                store,
-                backfillTarget,
-                childRuntime.upcasters(),
-                cursorContext.settings().undecidedFor());
+                store, backfillTarget, cursorContext.settings().undecidedFor());
         this.reader = new ResumableHistoryLogAdapter(
                 history,
                 ordered,
@@ -132,10 +129,10 @@ public final class PartitionBackfill<T> {
                                 childRuntime.childFilter(),
                                 ObservedProjection.wrap(childRuntime.intercepted(), (event, outcome) -> {
                                     compactionCheck.onOutcome(event, outcome);
-                                    evidence.onOutcome(event, outcome);
+                                    evidence.onOutcome(outcome);
                                 })),
                         cursorContext)
-                .createWorker(logCache, withFastRetries(cursorContext.settings()), handle, evidence);
+                .createWorker(logCache, withFastRetries(cursorContext.settings()), handle, evidence::blames);
     }
 
     private static BackfillCutoff backfillCutoff(BackfillTarget backfillTarget, Store<?> store) {

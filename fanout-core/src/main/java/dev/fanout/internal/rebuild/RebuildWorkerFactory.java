@@ -43,15 +43,19 @@ import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.FailureFacts.Failure;
 import dev.fanout.spi.internal.IncompleteRebuilds;
+import dev.fanout.spi.internal.OrderedHistory;
 import dev.fanout.spi.internal.ProblemKind;
 import dev.fanout.spi.internal.TimerProblems;
 import dev.fanout.spi.internal.engine.ManagedStore;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -244,6 +248,9 @@ public record RebuildWorkerFactory<T>(
                 return true;
             });
             resolveProblemsOf(rebuild.generation());
+            if (orderedHistory().isPresent()) {
+                resolveOrder(0, rebuild.generation());
+            }
             ProblemKind.OF_INDEX.forEach(kind -> store.distances().resolve(kind.id(), child.name()));
         }
 
@@ -254,6 +261,24 @@ public record RebuildWorkerFactory<T>(
             layout.attachment(child.name()).stream()
                     .flatMap(attached -> attached.formerNames().stream())
                     .forEach(name -> ForeignVersionDetector.resolve(store, name, generation));
+        }
+
+        private Optional<OrderedHistory> orderedHistory() {
+            return layout.attachment(child.name()).flatMap(serving -> planner().orderedHistory(child, serving, layout));
+        }
+
+        /** Ends the warnings of a broken order. That of an older generation has outlived a rebuild that was unordered. */
+        private void resolveOrder(int firstGeneration, int lastGeneration) {
+            Set<String> subjects = Stream.concat(
+                            Stream.of(child.name()),
+                            layout.attachment(child.name()).stream()
+                                    .flatMap(attached -> attached.formerNames().stream()))
+                    .flatMap(name -> IntStream.rangeClosed(firstGeneration, lastGeneration)
+                            .mapToObj(generation -> IncompleteRebuilds.subject(name, generation)))
+                    .collect(Collectors.toSet());
+            store.distances().read().problems().stream()
+                    .filter(problem -> ProblemKind.ORDER_BROKEN.is(problem) && subjects.contains(problem.subject()))
+                    .forEach(problem -> store.distances().resolve(problem.kind(), problem.subject()));
         }
 
         private void resetServing() throws Exception {
@@ -341,6 +366,13 @@ public record RebuildWorkerFactory<T>(
                         child.name());
             }
             resolveProblemsOf(dropped);
+            if (dropped > serving) {
+                resolveOrder(dropped, dropped);
+            } else if (orderedHistory()
+                    .filter(history -> !history.isUnordered(rebuild))
+                    .isPresent()) {
+                resolveOrder(0, dropped);
+            }
         }
 
         @Override

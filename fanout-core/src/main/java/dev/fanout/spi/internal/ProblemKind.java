@@ -55,7 +55,10 @@ public enum ProblemKind {
             Deliveries fail with an exception that points to the code or the event, such as a `NullPointerException`,
             a value too long for its column or an optimistic-lock conflict.
             The gauge `fanout_store_down` counts this kind too.
-            Remedy: Fix the handler or filter. fanout retries, and may park an event that keeps failing."""),
+            A strict child can also fail on a foreign key, because a line [was appended before its
+            order](failures.md#keep-a-strict-order).
+            Remedy: Fix the handler or filter. fanout retries, and may park an event that keeps failing. For such a line,
+            let the handler insert the missing order's row, and do not discard the event."""),
     STUCK(Rule.ERROR, """
             The lag does not fall, because the handler hangs or is too slow. The cause names a recent failure, if any.
             Remedy: Raise the `concurrency` if the problem advises that. Otherwise look for a hanging call in the
@@ -83,6 +86,12 @@ public enum ProblemKind {
             Events can pass each other despite a [strict order](failures.md#keep-a-strict-order), because a stream was
             repartitioned, or an entity was parked without the option.
             Remedy: Return to one partition, or requeue the parked events. Then rebuild the child."""),
+    ORDER_BROKEN(Rule.ADVICE, """
+            A read model that joins entities may be wrong, because an event [passed one of another entity
+            type](failures.md#a-read-model-in-postgresql), or a repartition gave up a strict order. The cause names the
+            first such event. The subject is `CHILD`, or `CHILD@N` for a later generation.
+            Remedy: Fix the failure and rebuild the child, which ends the warning. Declare `strictOrder` to prevent it. If
+            the child joins nothing, run `fanout resolve order_broken CHILD`."""),
     RETENTION_NEAR(Rule.WARNING_BUT_UNHEALTHY, """
             A child or queue instance is about to lose an unread event, which has used 80% of the retention.
             Remedy: Let it catch up, or declare a longer [retention](children.md#retention) and restart a node."""),

@@ -20,6 +20,7 @@ import dev.fanout.internal.runtime.TestPlatform;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.runtime.WorkerHandle;
 import dev.fanout.internal.topology.ChildFilter;
+import dev.fanout.internal.topology.EntityOrder;
 import dev.fanout.internal.topology.RejectionGuard;
 import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Layout.Attachment;
@@ -71,7 +72,8 @@ final class CursorWorkerFixture implements LeaseGuard, RetryScheduler {
                                 null,
                                 PeriodicWork.NONE,
                                 false,
-                                true),
+                                true,
+                                () -> EntityOrder.NONE),
                         new CursorContext(
                                 memoryBudget,
                                 settings,

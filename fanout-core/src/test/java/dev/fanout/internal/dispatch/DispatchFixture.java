@@ -50,6 +50,8 @@ final class DispatchFixture {
                 new Dispatcher.Target(threads, false, transactional, false, threads == 1 && !latestOnly),
                 new CallSizePolicy(memory, true, now),
                 new CallBudget(threads, settings, now),
+                new HoldPolicy(FailurePolicy.of(null, settings), () -> false, settings),
+                false,
                 new RetryTracker(new ChildHealth(), settings, backoff, FailurePolicy.of(null, settings)),
                 platform,
                 () -> isolated);

@@ -2,6 +2,7 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.EntityRef;
+import dev.fanout.Status.Problem;
 import dev.fanout.spi.Cursors;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Cursor;
@@ -12,6 +13,8 @@ import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.GateCommits;
+import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.spi.internal.engine.DeliveryTransaction;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -19,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Cursors} in memory. */
 final class MemoryCursors implements Cursors<MemoryTransaction> {
@@ -186,9 +190,19 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
                 return false;
             }
             return nodeConnection.read(() -> {
-                tx.commit(false, () -> write(checkpoint));
+                tx.commit(false, () -> {
+                    write(checkpoint);
+                    storeWarning(DeliveryTransaction.of(delivery).warning());
+                });
                 return true;
             });
+        }
+    }
+
+    private void storeWarning(@Nullable Problem warning) {
+        if (warning != null
+                && database.problems.cause(warning.kind(), warning.subject()).isEmpty()) {
+            database.problems.report(warning, database.clock.instant().plus(ProblemKind.UNTIL_RESOLVED));
         }
     }
 

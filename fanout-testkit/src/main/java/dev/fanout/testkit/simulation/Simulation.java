@@ -26,7 +26,8 @@ import java.util.function.UnaryOperator;
  *
  * <p>Some seeds then run further phases. One seed in eight blocks a piece of work and requires a problem in the status,
  * one in eight has an event that kills its process, and one in eight gives up a failing event. Every second seed checks
- * the bounds on the repeats and transactions of a slow handler.
+ * the bounds on the repeats and transactions of a slow handler. Seeds with {@link Use#APPEND_ORDER} take a read
+ * model that joins two entity types through outages of its database.
  *
  * <pre>{@code
  * Simulation.seeded(42).run();
@@ -127,6 +128,7 @@ public final class Simulation {
         QuietPhase.runIfSelected(options.seed(), context);
         CrashPhase.runIfSelected(options.seed(), context);
         DiscardPhase.runIfSelected(options.seed(), context);
+        JoinPhase.runIfSelected(options, context);
         SlowHandlerPhase.runIfSelected(options.seed(), context, context.trace());
         context.throwIfViolated();
         return new Report(

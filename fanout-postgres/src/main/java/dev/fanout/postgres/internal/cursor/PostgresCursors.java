@@ -4,6 +4,7 @@ package dev.fanout.postgres.internal.cursor;
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import dev.fanout.HandlerTimeoutException;
+import dev.fanout.Status.Problem;
 import dev.fanout.jdbc.internal.NoCloseConnectionProxy;
 import dev.fanout.postgres.DeliveryInterceptor;
 import dev.fanout.postgres.SqlFailedException;
@@ -17,6 +18,7 @@ import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.jdbc.TransactionKeepAlive;
 import dev.fanout.spi.Appends;
+import dev.fanout.spi.Causes;
 import dev.fanout.spi.Cursors;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
@@ -305,6 +307,7 @@ public final class PostgresCursors implements Cursors<Connection> {
         }
         Duration handlerTimeout = timeoutOf(delivery);
         limit.useForApplication(handlerTimeout);
+        storeWarning(connection, delivery.warning());
         // An interrupted call gets one more lease to return before it loses its locks.
         Duration longest = handlerTimeout
                 .plus(CALLS_START_WITHIN)
@@ -325,6 +328,20 @@ public final class PostgresCursors implements Cursors<Connection> {
             guard.releaseSessionLocks();
         }
         return true;
+    }
+
+    /** Precedes the handler, which may change the role. It can wait for another partition's call that stores the same warning. */
+    private void storeWarning(Connection connection, @Nullable Problem warning) throws SQLException {
+        if (warning != null) {
+            try (NamedStatement report = statements.prepare(connection, "cluster/report-first-problem")) {
+                report.set("kind", warning.kind())
+                        .set("subject", warning.subject())
+                        .set("severity", warning.severity().name())
+                        .setCause("cause", Causes.storable(warning.cause()))
+                        .set("remedy", warning.remedy());
+                report.execute();
+            }
+        }
     }
 
     private Duration timeoutOf(DeliveryTransaction<?> delivery) {

@@ -156,6 +156,6 @@ class SerialDeliveryTest {
     }
 
     private static Cursors.Delivery<Connection> serial(Cursors.Delivery<Connection> work, BooleanSupplier mayStart) {
-        return new DeliveryTransaction<>(work, null, true, mayStart);
+        return new DeliveryTransaction<>(work, null, true, mayStart, null);
     }
 }

@@ -2,13 +2,16 @@
 package dev.fanout.postgres.tests.order;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Append;
 import dev.fanout.ChildSpec;
+import dev.fanout.Children;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.Rebuild;
+import dev.fanout.Status;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.postgres.tests.kit.RevenueTable;
@@ -19,6 +22,7 @@ import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
@@ -40,6 +44,9 @@ class JoinedProjectionTest {
     private final TestDatabase database;
     private final HikariDataSource pool;
     private Fanout<Connection> fanout;
+
+    /** A statement that the handler of a price also runs. */
+    private volatile String failingQuery = "";
 
     JoinedProjectionTest(TestDatabase database) {
         database.reset();
@@ -107,8 +114,92 @@ class JoinedProjectionTest {
         assertThat(RevenueTable.lateEvents(database)).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_migration_that_renames_the_table_changes_no_result(boolean inRebuild) throws Exception {
+        build(child -> child).start();
+        commitEach(sales.customer(1, "BR"));
+        rows();
+        if (!inRebuild) {
+            database.execute("alter table sales_value rename to sales_moved");
+        }
+        for (int id = 1; id <= 10; id++) {
+            commitEach(sales.price(1, id * 1_000L), sales.order(id, 1), sales.line(id, id, 1));
+        }
+        if (inRebuild) {
+            rows();
+            database.execute("alter table sales_late rename to sales_unused");
+            failingQuery = "select from sales_late";
+            fanout.rebuilds().start(CHILD);
+        }
+
+        assertThat(awaitFailure().summary()).contains("product/1 version 1");
+        database.execute(
+                inRebuild
+                        ? "alter table sales_unused rename to sales_late"
+                        : "alter table sales_moved rename to sales_value");
+
+        await().atMost(Engines.PATIENCE)
+                .until(() -> fanout.rebuilds().latest(CHILD).stream()
+                        .allMatch(last -> last.state().isOver()));
+        assertThat(rows()).containsExactly("BR=55000");
+        assertThat(RevenueTable.lateEvents(database)).isEmpty();
+        assertThat(fanout.status().problems()).isEmpty();
+    }
+
+    @Test
+    void an_event_that_holds_the_partition_can_be_given_up() throws Exception {
+        failingQuery = "select from mistyped";
+        build(child -> child).start();
+        commitEach(sales.price(1, 5), sales.customer(1, "BR"), sales.invoice(1, 1, 100));
+        awaitFailure();
+
+        assertThat(fanout.children().discardEvent(CHILD, EntityRef.of("product", "1"), 1, Engines.PATIENCE))
+                .isEqualTo(Children.DiscardResult.DISCARDED);
+        assertThat(rows()).containsExactly("BR=100");
+    }
+
+    @Test
+    void a_passed_price_leaves_a_warning_until_a_rebuild() throws Exception {
+        build(child -> child.noRetryOn(IllegalStateException.class)).start();
+        commitEach(sales.customer(1, "BR"), sales.price(1, 1));
+        rows();
+        failures.addAll(Collections.nCopies(10, EntityRef.of("product", "1")));
+        commitEach(sales.price(1, 2), sales.order(1, 1), sales.line(1, 1, 1));
+        await().atMost(Engines.PATIENCE)
+                .until(() -> !RevenueTable.rows(database, CHILD, sales.tenant()).isEmpty());
+        failures.clear();
+        fanout.children().requeue(CHILD);
+        await().atMost(Engines.PATIENCE)
+                .until(() -> fanout.children().parked(CHILD).isEmpty());
+
+        assertThat(rows()).containsExactly("BR=1");
+        assertThat(fanout.status().problems()).singleElement().satisfies(problem -> {
+            assertThat(problem.kind()).isEqualTo("order_broken");
+            assertThat(problem.cause()).contains("purchase/1 version 1", "product/1 version 2");
+        });
+
+        rebuild();
+        assertThat(rows()).containsExactly("BR=2");
+        assertThat(fanout.status().problems()).isEmpty();
+    }
+
+    private Status.Problem awaitFailure() {
+        return await().atMost(Engines.PATIENCE)
+                .until(
+                        () -> fanout.inspect().problems(fanout.status()).stream()
+                                .filter(problem -> problem.cause().contains("does not exist")
+                                        && problem.summary().contains("version"))
+                                .findFirst(),
+                        Optional::isPresent)
+                .orElseThrow();
+    }
+
     private Fanout<Connection> build(UnaryOperator<ChildSpec<Connection>> options) {
         RevenueTable table = new RevenueTable(pool, CHILD, event -> {
+            if (event.entity().type().equals("product") && !failingQuery.isEmpty()) {
+                database.execute(failingQuery);
+            }
             if (failures.remove(event.entity())) {
                 throw new IllegalStateException("a planned failure");
             }

@@ -81,6 +81,20 @@ enum BrokenEngine {
             "false",
             Use.APPEND_ORDER),
 
+    OUTAGE_NOT_HELD(
+            "other entities pass an event of a joining child while its database fails",
+            "dev.fanout.internal.dispatch.HoldPolicy",
+            "now - outage.began < longestNanos",
+            "false",
+            Use.APPEND_ORDER),
+
+    BROKEN_ORDER_FORGOTTEN(
+            "an event passes a failed one of another entity type without a warning",
+            "dev.fanout.internal.cursor.OrderMonitor",
+            "return warning;",
+            "return null;",
+            Use.APPEND_ORDER),
+
     GATES_DROPPED(
             "a checkpoint stores only the gate of its last event",
             "dev.fanout.internal.dispatch.CheckpointContent",

@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.cursor;
+
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.Status.Problem;
+import dev.fanout.internal.delivery.DeliveryResult;
+import dev.fanout.internal.delivery.OwnedPartition;
+import dev.fanout.internal.dispatch.Call;
+import dev.fanout.internal.dispatch.Slot;
+import dev.fanout.internal.dispatch.Window;
+import dev.fanout.internal.failure.RetryTracker;
+import dev.fanout.internal.topology.EntityOrder;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.IncompleteRebuilds;
+import dev.fanout.spi.internal.ProblemKind;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports {@code order_broken} when an event of a joining child passes one of another entity type. The warning is written in the
+ * transaction of the call that passes, so it is stored exactly if that call commits, whatever crashes.
+ *
+ * <p>The order holds within a tenant, so other tenants' events do not count. Those of the default tenant do, because it may own
+ * shared entities. The children concerned have one call at a time, on the worker's thread; this class ignores all others.
+ */
+final class OrderMonitor {
+
+    private static final int MAX_ENTITIES = 1_000;
+
+    /** A failed event. The number and the position are -1 if an earlier owner has parked it. */
+    private record Behind(EntityRef entity, long entityNo, long version, long position, boolean parked) {}
+
+    private final OwnedPartition partition;
+    private final Attachment attachment;
+    private final Window window;
+    private final RetryTracker retries;
+    private final Supplier<EntityOrder> order;
+    private final boolean ordered;
+
+    /** The events that no reported call has passed, oldest failure first. */
+    private final Map<EntityRef, Behind> behind = new LinkedHashMap<>();
+
+    private final List<EntityRef> passed = new ArrayList<>();
+    private volatile boolean started;
+    private @Nullable Problem warning;
+
+    OrderMonitor(OwnedPartition partition, Window window, RetryTracker retries, ChildRuntime<?> child) {
+        this.partition = partition;
+        this.attachment = partition.attachment();
+        this.window = window;
+        this.retries = retries;
+        this.order = child.entityOrder();
+        this.ordered = child.ordered();
+    }
+
+    /** Records an event that waits for a retry or is parked, while others continue. */
+    void failed(LogRecord record, boolean parked) {
+        EntityRef entity = record.event().entity();
+        if (order.get() == EntityOrder.JOINS && (behind.size() < MAX_ENTITIES || behind.containsKey(entity))) {
+            behind.put(
+                    entity, new Behind(entity, record.entityNo(), record.event().version(), record.position(), parked));
+        }
+    }
+
+    /** Finds the {@link #warning} of a call. It may query the store, and so MUST precede the transaction. */
+    void before(Call call) {
+        start();
+        if (!ordered || (behind.isEmpty() && call.keepsOrder() && warning == null)) {
+            return;
+        }
+        warning = null;
+        passed.clear();
+        List<LogRecord> records = call.records();
+        for (Behind failed : List.copyOf(behind.values())) {
+            Event later = records.stream()
+                    .filter(record -> passes(record, failed))
+                    .map(LogRecord::event)
+                    .findFirst()
+                    .orElse(null);
+            if (later != null && !stillFails(failed)) {
+                behind.remove(failed.entity());
+            } else if (later != null) {
+                passed.add(failed.entity());
+                warning = warning != null
+                        ? warning
+                        : problem(name(later) + " was applied before " + failed.entity() + " version "
+                                + failed.version() + ", which had failed");
+            }
+        }
+        if (warning == null && !call.keepsOrder() && order.get() == EntityOrder.JOINS) {
+            warning = problem(name(call.slots().get(0).record().event())
+                    + " was applied before earlier events, to test for an outage after many failures");
+        }
+    }
+
+    /** Returns what the next call's transaction must store, unless such a problem exists. */
+    @Nullable
+    Problem warning() {
+        return warning;
+    }
+
+    void after(Call call, DeliveryResult result) {
+        if (!behind.isEmpty() && result.failure() == null && result.acknowledged() > 0) {
+            passed.forEach(behind::remove);
+            for (Slot slot : call.slots().subList(0, result.acknowledged())) {
+                behind.remove(slot.record().event().entity());
+            }
+        }
+    }
+
+    private void start() {
+        Store<?> store = partition.store().store();
+        if (started || store == null) {
+            return;
+        }
+        EntityOrder kind = order.get();
+        if (kind == EntityOrder.JOINS) {
+            store.parked()
+                    .list(attachment, MAX_ENTITIES)
+                    .forEach(one ->
+                            behind.putIfAbsent(one.entity(), new Behind(one.entity(), -1, one.version(), -1, true)));
+        } else if (kind == EntityOrder.GIVEN_UP) {
+            store.distances()
+                    .report(
+                            problem("events were delivered while a stream had several partitions by entity"),
+                            ProblemKind.UNTIL_RESOLVED);
+        }
+        started = true;
+    }
+
+    private static boolean passes(LogRecord record, Behind failed) {
+        EntityRef entity = record.event().entity();
+        String tenant = failed.entity().tenant();
+        return record.position() > failed.position()
+                && !entity.type().equals(failed.entity().type())
+                && (entity.tenant().equals(tenant)
+                        || entity.tenant().equals(EntityRef.DEFAULT_TENANT)
+                        || tenant.equals(EntityRef.DEFAULT_TENANT));
+    }
+
+    /** The window holds a parked entity until a checkpoint has stored it. */
+    private boolean stillFails(Behind failed) {
+        return failed.parked()
+                ? window.contains(failed.entityNo())
+                        || partition
+                                .store()
+                                .cursors()
+                                .gate(attachment, failed.entity())
+                                .parked()
+                : retries.attempts(failed.entityNo()) > 0;
+    }
+
+    private static String name(Event event) {
+        return event.entity() + " version " + event.version();
+    }
+
+    private Problem problem(String cause) {
+        String subject = IncompleteRebuilds.subject(attachment.declared(), attachment.generation());
+        return ProblemKind.ORDER_BROKEN.problem(
+                subject,
+                cause + ", so a read model that joins entities may be wrong",
+                "Fix the cause, and run `fanout rebuild " + attachment.declared()
+                        + "`. To prevent this, declare strictOrder on"
+                        + " a stream with one partition or partitioned by tenant. If the child joins nothing, run"
+                        + " `fanout resolve order_broken " + subject + "`.");
+    }
+}

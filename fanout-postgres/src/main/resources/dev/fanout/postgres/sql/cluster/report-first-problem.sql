@@ -1,0 +1,5 @@
+-- Stores a problem that never expires, unless one has the same kind and subject.
+-- Writes: problem by primary key · Locks: that row
+insert into ${schema}.problem (kind, subject, severity, cause, remedy, expires_at)
+values (:kind, :subject, :severity, :cause, :remedy, pg_catalog.clock_timestamp() + interval '100 years')
+on conflict (kind, subject) do nothing

@@ -1,0 +1,349 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.Append;
+import dev.fanout.ChildSpec;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.Fanout;
+import dev.fanout.Filter;
+import dev.fanout.Inspectable;
+import dev.fanout.Outcome;
+import dev.fanout.Rebuild;
+import dev.fanout.Rebuilds;
+import dev.fanout.Status;
+import dev.fanout.TransactionalProjection;
+import dev.fanout.testkit.memory.MemoryTransaction;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A transactional child of products and orders, with default settings. An id that starts with p is a product's. */
+@Tag("long")
+class JoiningChildTest extends VirtualScene {
+
+    private static final String CHILD = "values";
+
+    private Function<Event, Exception> failure = event -> null;
+    private Fanout<MemoryTransaction> fanout;
+    private int calls;
+
+    /** Stores the ids in the order of their commits. */
+    private final class Values
+            implements TransactionalProjection<MemoryTransaction>,
+                    Inspectable<TransactionalProjection<MemoryTransaction>> {
+        private final String key;
+
+        Values(int generation) {
+            this.key = "seen" + generation;
+        }
+
+        @Override
+        public Outcome apply(Event event, MemoryTransaction tx) throws Exception {
+            calls++;
+            Exception thrown = failure.apply(event);
+            if (thrown != null) {
+                throw thrown;
+            }
+            tx.put(key, tx.get(key).orElse("") + " " + event.entity().id());
+            return Outcome.applied();
+        }
+
+        @Override
+        public void reset(MemoryTransaction tx) {
+            tx.put(key, "");
+        }
+
+        @Override
+        public Values open(int generation) {
+            return new Values(generation);
+        }
+
+        @Override
+        public void drop(int generation) {}
+
+        @Override
+        public Optional<?> read(int generation, EntityRef entity) {
+            return Optional.of(generation);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"08006", "0A000", "25006", "3F000", "40001", "42P01", "53300", "55P03", "57014", "58030"})
+    void a_failure_of_the_database_holds_the_partition(String state) {
+        start(child -> child);
+        fail("p1", new RuntimeException(new SQLException("refused", state)));
+        send("o1", "p1", "o2");
+        time.pass(MINUTE.multipliedBy(14));
+
+        assertThat(seen()).containsExactly("o1");
+        assertThat(fanout.inspect().problems(fanout.status())).anySatisfy(problem -> {
+            assertThat(problem.summary()).contains("product/p1 version 1");
+            assertThat(problem.cause()).contains("refused");
+        });
+
+        recover();
+        assertThat(seen()).containsExactly("o1", "p1", "o2");
+        assertThat(warnings()).isEmpty();
+    }
+
+    @Test
+    void the_hold_ends_after_its_limit_and_applies_once_per_outage() {
+        start(child -> child);
+        failure = event -> event.entity().type().equals("product") ? new SQLException("typing error", "42703") : null;
+        send("p1", "o1");
+        time.pass(MINUTE.multipliedBy(17));
+        assertThat(seen()).containsExactly("o1");
+
+        send("p2", "o2");
+        time.pass(SECOND.multipliedBy(5));
+        assertThat(seen()).containsExactly("o1", "o2");
+        assertThat(warnings()).singleElement().asString().contains("order/o1 version 1", "product/p1 version 1");
+
+        recover();
+        fail("p3", new SQLException("another migration", "42703"));
+        send("p3", "o3");
+        time.pass(MINUTE);
+        assertThat(seen()).doesNotContain("o3");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "joining, 23503, true",
+        "joining, 22P02, true",
+        "joining, '', true",
+        "concurrent, 42P01, false",
+        "noRetry, 42P01, true"
+    })
+    void other_failures_and_children_keep_flowing(String kind, String state, boolean warns) {
+        start(child -> switch (kind) {
+            case "concurrent" -> child.concurrency(2);
+            case "noRetry" -> child.noRetryOn(SQLException.class);
+            default -> child;
+        });
+        fail("p1", state.isEmpty() ? new IllegalStateException("a bug") : new SQLException("refused", state));
+        send("p1", "o1");
+        time.pass(SECOND.multipliedBy(5));
+
+        assertThat(seen()).containsExactly("o1");
+        assertThat(warnings()).hasSize(warns ? 1 : 0);
+    }
+
+    @Test
+    void a_child_of_one_entity_type_keeps_flowing_without_a_warning() {
+        start(child -> child.filter(Filter.type("order.*")));
+        fail("o1", new SQLException("refused", "42P01"));
+        send("o1", "p1", "o2");
+        time.pass(SECOND.multipliedBy(5));
+
+        assertThat(seen()).containsExactly("o2");
+        assertThat(warnings()).isEmpty();
+    }
+
+    @Test
+    void a_line_that_fails_on_its_foreign_key_succeeds_once_its_parent_has_passed_it() {
+        start(child -> child);
+        boolean[] hasParent = {false};
+        failure = event -> {
+            hasParent[0] |= event.entity().id().equals("p1");
+            return hasParent[0] ? null : new SQLException("no parent", "23503");
+        };
+        send("o1", "p1");
+        time.pass(SECOND.multipliedBy(5));
+
+        assertThat(seen()).containsExactly("p1", "o1");
+    }
+
+    @Test
+    void an_event_of_the_same_type_or_of_another_tenant_passes_without_a_warning() {
+        start(child -> child);
+        fail("o1", new IllegalStateException("a bug"));
+        sendFor("acme", "o1", "o2");
+        sendFor("bolt", "p1");
+        time.pass(MINUTE);
+        recover();
+        sendFor("acme", "p2");
+        time.pass(MINUTE);
+
+        assertThat(seen()).containsExactlyInAnyOrder("o1", "o2", "p1", "p2");
+        assertThat(warnings()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"inPlace", "beside", "resolve"})
+    void the_warning_of_a_parked_price_outlasts_a_restart_and_a_requeue(String remedy) {
+        start(child -> child.noRetryOn(IllegalStateException.class));
+        fail("p1", new IllegalStateException("a bug"));
+        send("p1");
+        time.pass(MINUTE);
+        assertThat(warnings()).isEmpty();
+        fanout.close();
+        start(child -> child);
+        send("o1", "o2");
+        time.pass(MINUTE);
+        recover();
+
+        assertThat(seen()).containsExactly("o1", "o2", "p1");
+        assertThat(warnings()).singleElement().satisfies(problem -> {
+            assertThat(problem.cause()).contains("order/o1 version 1", "product/p1 version 1");
+            assertThat(problem.remedy()).contains("fanout rebuild values", "strictOrder");
+        });
+        assertThat(fanout.status().isHealthy()).isTrue();
+
+        switch (remedy) {
+            case "inPlace" -> fanout.rebuilds().start(CHILD);
+            case "beside" -> fanout.rebuilds().start(CHILD, Rebuilds.Option.BESIDE);
+            default -> fanout.resolve("order_broken", CHILD);
+        }
+        send("o3");
+        time.pass(MINUTE);
+        assertThat(warnings()).isEmpty();
+    }
+
+    @Test
+    void a_drill_names_overlapping_transactions_and_leaves_the_warning() {
+        start(child -> child);
+        fail("p1", new IllegalStateException("a bug"));
+        send("p1", "o1");
+        time.pass(SECOND.multipliedBy(5));
+        recover();
+        fanout.rebuilds().start(CHILD, Rebuilds.Option.DRILL);
+        time.pass(MINUTE);
+
+        assertThat(fanout.inspect().problems(fanout.status()).toString()).contains("overlapping transactions");
+        assertThat(warnings()).hasSize(1);
+    }
+
+    @Test
+    void a_repartition_that_gave_up_a_strict_order_leaves_the_warning() {
+        start(ChildSpec::strictOrder);
+        for (int partitions : List.of(4, 1)) {
+            fanout.repartition("sales", partitions);
+            send("p" + partitions, "o" + partitions);
+            time.pass(MINUTE);
+        }
+        assertThat(fanout.inspect().problems(fanout.status()))
+                .extracting(Status.Problem::kind)
+                .containsExactly("order_broken");
+
+        fanout.rebuilds().start(CHILD);
+        time.pass(MINUTE);
+        assertThat(warnings()).isEmpty();
+    }
+
+    @Test
+    void a_replay_keeps_the_order_across_tenants() {
+        start(child -> child);
+        List<String> sent = new ArrayList<>();
+        for (int n = 0; n < 80; n++) {
+            String id = (n % 10 == 0 ? "p" : "o") + n;
+            sendFor(n % 10 == 0 ? EntityRef.DEFAULT_TENANT : "tenant" + n % 3, id);
+            sent.add(id);
+            time.pass(SECOND);
+        }
+        fanout.rebuilds().start(CHILD);
+        time.pass(MINUTE);
+
+        assertThat(seen()).isEqualTo(sent);
+    }
+
+    @Test
+    void a_rebuild_waits_out_an_error_page_that_looks_like_a_bug() {
+        start(child -> child);
+        send(ids("o", 3_000));
+        time.pass(MINUTE);
+        calls = 0;
+        failure = event -> calls > 100 ? new NumberFormatException("an error page") : null;
+        fanout.rebuilds().start(CHILD);
+        time.pass(SECOND.multipliedBy(72));
+        assertThat(calls).isLessThan(1_000);
+        assertThat(fanout.children().parked(CHILD)).isEmpty();
+
+        failure = event -> null;
+        time.pass(MINUTE);
+        assertThat(fanout.rebuilds().latest(CHILD).orElseThrow().state()).isEqualTo(Rebuild.State.DONE);
+        assertThat(seen()).hasSize(3_000);
+    }
+
+    /** Each call takes 50 ms. With a tenant of their own, the failing rows also fill the window. */
+    @ParameterizedTest
+    @CsvSource({"default, 1000, 130", "acme, 1000, 190", "acme, 5000, 190"})
+    void healthy_events_pass_an_import_that_violates_a_constraint(String tenant, int rows, int least) {
+        start(child -> child);
+        failure = event -> {
+            time.pass(Duration.ofMillis(50));
+            return event.entity().id().startsWith("bad") ? new SQLException("null value", "23502") : null;
+        };
+        sendFor(tenant, ids("bad", rows));
+        for (int n = 0; n < 195; n++) {
+            String id = "o" + n;
+            time.schedule(Duration.ofMillis(200L * n), () -> send(id));
+        }
+        time.pass(SECOND.multipliedBy(40));
+
+        assertThat(seen()).hasSizeGreaterThanOrEqualTo(least);
+    }
+
+    private void start(UnaryOperator<ChildSpec<MemoryTransaction>> options) {
+        fanout = Fanout.builder(connect()).stream("sales", stream -> stream.entities("product", "order"))
+                .child(CHILD, child -> options.apply(child.of("sales").transactional(new Values(0))))
+                .build();
+        fanout.start();
+        time.pass(SECOND.multipliedBy(5));
+    }
+
+    private void fail(String id, Exception exception) {
+        failure = event -> event.entity().id().equals(id) ? exception : null;
+    }
+
+    private void recover() {
+        failure = event -> null;
+        fanout.children().requeue(CHILD);
+        time.pass(MINUTE.multipliedBy(2));
+    }
+
+    private static String[] ids(String prefix, int count) {
+        return IntStream.range(0, count).mapToObj(n -> prefix + n).toArray(String[]::new);
+    }
+
+    private void send(String... ids) {
+        sendFor(EntityRef.DEFAULT_TENANT, ids);
+    }
+
+    private void sendFor(String tenant, String... ids) {
+        try (MemoryTransaction tx = database.begin()) {
+            for (String id : ids) {
+                String type = id.startsWith("p") ? "product" : "order";
+                fanout.append(tx, Append.to(new EntityRef(tenant, type, id)).event(type + ".saved", null));
+            }
+            tx.commit();
+        }
+    }
+
+    private List<String> seen() {
+        try (MemoryTransaction tx = database.begin()) {
+            return Stream.of(tx.get("seen0").orElse("").split(" ", -1))
+                    .filter(id -> !id.isEmpty())
+                    .toList();
+        }
+    }
+
+    private List<Status.Problem> warnings() {
+        return fanout.status().problems().stream()
+                .filter(problem -> problem.kind().equals("order_broken"))
+                .toList();
+    }
+}
