@@ -16,10 +16,13 @@ import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.IncompleteRebuilds;
 import dev.fanout.spi.internal.ProblemKind;
-import java.util.ArrayList;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +37,9 @@ final class OrderMonitor {
 
     private static final int MAX_ENTITIES = 1_000;
 
+    /** An operator may resolve the warning while an entity is still parked, so the next pass after this time stores it again. */
+    private static final long REPEAT_NANOS = Duration.ofSeconds(5).toNanos();
+
     /** A failed event. The number and the position are -1 if an earlier owner has parked it. */
     private record Behind(EntityRef entity, long entityNo, long version, long position, boolean parked) {}
 
@@ -44,10 +50,14 @@ final class OrderMonitor {
     private final Supplier<EntityOrder> order;
     private final boolean ordered;
 
-    /** The events that no reported call has passed, oldest failure first. */
+    /** The events that others can pass, oldest failure first. */
     private final Map<EntityRef, Behind> behind = new LinkedHashMap<>();
 
-    private final List<EntityRef> passed = new ArrayList<>();
+    /** Those that the next call passes, and those that a call has passed since {@link #reportedAt}. */
+    private final Set<EntityRef> passed = new HashSet<>();
+
+    private final Set<EntityRef> reported = new HashSet<>();
+    private long reportedAt;
     private volatile boolean started;
     private @Nullable Problem warning;
 
@@ -63,7 +73,11 @@ final class OrderMonitor {
     /** Records an event that waits for a retry or is parked, while others continue. */
     void failed(LogRecord record, boolean parked) {
         EntityRef entity = record.event().entity();
-        if (order.get() == EntityOrder.JOINS && (behind.size() < MAX_ENTITIES || behind.containsKey(entity))) {
+        if (order.get() == EntityOrder.JOINS) {
+            if (behind.size() >= MAX_ENTITIES) {
+                behind.remove(behind.keySet().iterator().next());
+            }
+            reported.remove(entity);
             behind.put(
                     entity, new Behind(entity, record.entityNo(), record.event().version(), record.position(), parked));
         }
@@ -77,26 +91,40 @@ final class OrderMonitor {
         }
         warning = null;
         passed.clear();
-        List<LogRecord> records = call.records();
-        for (Behind failed : List.copyOf(behind.values())) {
-            Event later = records.stream()
-                    .filter(record -> passes(record, failed))
-                    .map(LogRecord::event)
-                    .findFirst()
-                    .orElse(null);
-            if (later != null && !stillFails(failed)) {
-                behind.remove(failed.entity());
-            } else if (later != null) {
-                passed.add(failed.entity());
-                warning = warning != null
-                        ? warning
-                        : problem(name(later) + " was applied before " + failed.entity() + " version "
-                                + failed.version() + ", which had failed");
-            }
+        if (partition.now() - reportedAt >= REPEAT_NANOS) {
+            reported.clear();
+        }
+        if (!reported.containsAll(behind.keySet())) {
+            findPassed(call.records());
         }
         if (warning == null && !call.keepsOrder() && order.get() == EntityOrder.JOINS) {
             warning = problem(name(call.slots().get(0).record().event())
                     + " was applied before earlier events, to test for an outage after many failures");
+        }
+    }
+
+    private void findPassed(List<LogRecord> records) {
+        // The last record of an entity type and tenant passes whatever an earlier one does.
+        Map<List<String>, LogRecord> last = new HashMap<>();
+        records.forEach(one -> last.put(
+                List.of(one.event().entity().type(), one.event().entity().tenant()), one));
+        for (Behind failed : List.copyOf(behind.values())) {
+            if (reported.contains(failed.entity()) || last.values().stream().noneMatch(one -> passes(one, failed))) {
+                continue;
+            }
+            if (warning == null && !stillFails(failed)) {
+                behind.remove(failed.entity());
+                continue;
+            }
+            passed.add(failed.entity());
+            if (warning == null) {
+                LogRecord later = records.stream()
+                        .filter(one -> passes(one, failed))
+                        .findFirst()
+                        .orElseThrow();
+                warning = problem(name(later.event()) + " was applied before " + failed.entity() + " version "
+                        + failed.version() + ", which had failed");
+            }
         }
     }
 
@@ -108,7 +136,8 @@ final class OrderMonitor {
 
     void after(Call call, DeliveryResult result) {
         if (!behind.isEmpty() && result.failure() == null && result.acknowledged() > 0) {
-            passed.forEach(behind::remove);
+            reportedAt = reported.isEmpty() ? partition.now() : reportedAt;
+            reported.addAll(passed);
             for (Slot slot : call.slots().subList(0, result.acknowledged())) {
                 behind.remove(slot.record().event().entity());
             }

@@ -214,6 +214,21 @@ class JoiningChildTest extends VirtualScene {
     }
 
     @Test
+    void a_resolved_warning_returns_while_events_keep_passing() {
+        start(child -> child.noRetryOn(IllegalStateException.class));
+        fail("p1", new IllegalStateException("a bug"));
+        send("p1", "o1");
+        time.pass(MINUTE);
+        fanout.resolve("order_broken", CHILD);
+        time.pass(MINUTE);
+        assertThat(warnings()).isEmpty();
+
+        send("o2");
+        time.pass(MINUTE);
+        assertThat(warnings()).singleElement().asString().contains("order/o2");
+    }
+
+    @Test
     void a_drill_names_overlapping_transactions_and_leaves_the_warning() {
         start(child -> child);
         fail("p1", new IllegalStateException("a bug"));

@@ -203,8 +203,8 @@ public final class Transactions {
             throw new SQLException(
                     "row-level security can hide rows of " + String.join(", and of ", filtered), Failures.DENIED);
         }
-        for (String table : failing) {
-            if (relations.contains(table)) {
+        for (String table : relations) {
+            if (failing.contains(table)) {
                 // Count first, so that no other transaction sees neither the entry nor the new count.
                 recoveries.incrementAndGet();
                 failing.remove(table);
