@@ -19,8 +19,8 @@ final class SamplingPolicy {
     private final CallBudget budget;
     private int failures;
 
-    /** The last of those failures, during which other events have waited without a break. */
-    private int blockingFailures;
+    /** Whether other events have waited since {@link #blockingSince} without a break. */
+    private boolean blocks;
 
     private long blockingSince;
     private long lastFailure;
@@ -34,7 +34,7 @@ final class SamplingPolicy {
 
     void reset() {
         failures = 0;
-        blockingFailures = 0;
+        blocks = false;
         active = false;
     }
 
@@ -61,17 +61,15 @@ final class SamplingPolicy {
             budget.ruleOutOutage();
         }
         if (!othersWait || (succeeded && isOldest)) {
-            blockingFailures = 0;
+            blocks = false;
             active = false;
         } else if (isOldest && failed) {
-            blockingSince = blockingFailures++ == 0 ? call.begun : blockingSince;
-            hasWaited &= blockingFailures > 1 || call.begun - lastFailure < ORDERED_DELAY_NANOS;
+            blockingSince = blocks ? blockingSince : call.begun;
+            hasWaited &= blocks || call.begun - lastFailure < ORDERED_DELAY_NANOS;
+            blocks = true;
             lastFailure = now;
             active = failures >= FAILURES_IN_A_ROW && (hasWaited || now - blockingSince >= ORDERED_DELAY_NANOS);
             hasWaited |= active;
-            if (active) {
-                budget.discount(Math.max(0, blockingFailures - FAILURES_IN_A_ROW));
-            }
         }
     }
 }
