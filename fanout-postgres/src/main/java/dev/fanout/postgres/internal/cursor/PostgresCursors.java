@@ -307,7 +307,6 @@ public final class PostgresCursors implements Cursors<Connection> {
         }
         Duration handlerTimeout = timeoutOf(delivery);
         limit.useForApplication(handlerTimeout);
-        storeWarning(connection, delivery.warning());
         // An interrupted call gets one more lease to return before it loses its locks.
         Duration longest = handlerTimeout
                 .plus(CALLS_START_WITHIN)
@@ -330,11 +329,14 @@ public final class PostgresCursors implements Cursors<Connection> {
         return true;
     }
 
-    /** Precedes the handler, which may change the role. It can wait for another partition's call that stores the same warning. */
-    private void storeWarning(Connection connection, @Nullable Problem warning) throws SQLException {
+    /** Follows the handler, so that another partition with the same warning does not wait for this call. */
+    private void storeWarning(Connection connection, DeliverySession session, @Nullable Problem warning)
+            throws SQLException {
         if (warning != null) {
-            try (NamedStatement report = statements.prepare(connection, "cluster/report-first-problem")) {
-                report.set("kind", warning.kind())
+            try (NamedStatement report = statements.prepare(
+                    connection, "cursor/leave-role", "cluster/report-first-problem", "cursor/resume-role")) {
+                report.set("role", session.role())
+                        .set("kind", warning.kind())
                         .set("subject", warning.subject())
                         .set("severity", warning.severity().name())
                         .setCause("cause", Causes.storable(warning.cause()))
@@ -379,7 +381,7 @@ public final class PostgresCursors implements Cursors<Connection> {
             @Override
             public void beforeCommit() {
                 if (!GateCommits.isGateCommit(Objects.requireNonNull(advance))) {
-                    writeCheckpoint(connection, session, limit, keepAlive, advance, timeoutOf(delivery));
+                    writeCheckpoint(connection, session, limit, keepAlive, advance, delivery);
                 }
                 guard.close();
                 if (guard.hasConflict()) {
@@ -392,7 +394,7 @@ public final class PostgresCursors implements Cursors<Connection> {
             @Override
             public void commit(Connection tx) throws SQLException {
                 if (GateCommits.isGateCommit(Objects.requireNonNull(advance))) {
-                    writeCheckpoint(tx, session, limit, keepAlive, advance, timeoutOf(delivery));
+                    writeCheckpoint(tx, session, limit, keepAlive, advance, delivery);
                 }
                 tx.commit(); // After a gate commit, the driver sends nothing.
             }
@@ -410,16 +412,17 @@ public final class PostgresCursors implements Cursors<Connection> {
             NetworkTimeout limit,
             TransactionKeepAlive keepAlive,
             Advance advance,
-            Duration timeout) {
+            DeliveryTransaction<Connection> delivery) {
         keepAlive.close();
         boolean hasCallbacks = interceptor != null && interceptor.hasCommitCallbacks();
         boolean wasClosed = false;
         try {
             wasClosed = keepAlive.hasFailed() || connection.isClosed();
             limit.useForEngine();
+            storeWarning(connection, session, delivery.warning());
             session.end(storeContext, connection, advance, hasCallbacks);
         } catch (SQLException e) {
-            throw translateFailure(e, wasClosed, keepAlive, timeout);
+            throw translateFailure(e, wasClosed, keepAlive, timeoutOf(delivery));
         }
     }
 

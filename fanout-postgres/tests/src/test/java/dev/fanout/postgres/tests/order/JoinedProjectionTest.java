@@ -10,6 +10,7 @@ import dev.fanout.ChildSpec;
 import dev.fanout.Children;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
+import dev.fanout.Outcome;
 import dev.fanout.Rebuild;
 import dev.fanout.Status;
 import dev.fanout.postgres.PostgresStore;
@@ -20,6 +21,7 @@ import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
+import java.sql.Statement;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -182,6 +184,27 @@ class JoinedProjectionTest {
         rebuild();
         assertThat(rows()).containsExactly("BR=2");
         assertThat(fanout.status().problems()).isEmpty();
+    }
+
+    @Test
+    void the_warning_is_stored_although_the_handler_sets_another_role() throws Exception {
+        fanout = Fanout.builder(PostgresStore.of(pool)).stream(Sales.STREAM, Sales::entities)
+                .child(
+                        CHILD,
+                        child -> child.of(Sales.STREAM).transactional((event, tx) -> {
+                            try (Statement statement = tx.createStatement()) {
+                                statement.execute("set local role pg_monitor");
+                            }
+                            return event.entity().type().equals("product")
+                                    ? Outcome.park("rejected")
+                                    : Outcome.applied();
+                        }))
+                .build();
+        fanout.start();
+        commitEach(sales.price(1, 1), sales.customer(1, "BR"));
+
+        await().atMost(Engines.PATIENCE)
+                .until(() -> fanout.status().problems().toString().contains("order_broken"));
     }
 
     private Status.Problem awaitFailure() {
