@@ -73,7 +73,7 @@ final class OrderMonitor {
     /** Records an event that waits for a retry or is parked, while others continue. */
     void failed(LogRecord record, boolean parked) {
         EntityRef entity = record.event().entity();
-        if (order.get() == EntityOrder.JOINS) {
+        if (order.get().joins(true)) {
             if (behind.size() >= MAX_ENTITIES) {
                 behind.remove(behind.keySet().iterator().next());
             }
@@ -97,7 +97,10 @@ final class OrderMonitor {
         if (!reported.containsAll(behind.keySet())) {
             findPassed(call.records());
         }
-        if (warning == null && !call.keepsOrder() && order.get() == EntityOrder.JOINS) {
+        if (warning == null
+                && !call.keepsOrder()
+                && window.typesRead().areSeveral()
+                && order.get().joins(window.typesAccepted().areSeveral())) {
             warning = problem(name(call.slots().get(0).record().event())
                     + " was applied before earlier events, to test for an outage after many failures");
         }

@@ -124,6 +124,7 @@ record PageAdmission(
         for (LogRecord record : window.unknown(page)) {
             long entity = record.entityNo();
             String tenant = SkippedRecords.tenantOf(record);
+            window.typesRead().add(record);
             if (skipped.skipIfCovered(record)) {
                 continue;
             }

@@ -89,8 +89,15 @@ public record PartitionDelivery<T>(
             sizes.disableBatches();
         }
         var budget = new CallBudget(mode.target().threads(), settings, partition.now());
-        var holding = new HoldPolicy(tracker.policy(), () -> child.entityOrder().get() == EntityOrder.JOINS, settings);
-        boolean inLogOrder = spec.isStrictOrder() || (child.ordered() && partition.readsHistory());
+        var holding = new HoldPolicy(
+                tracker.policy(),
+                () -> child.entityOrder().get().joins(window.typesAccepted().areSeveral()),
+                settings);
+        // With a context, each change of tenant ends a call, which only a child that joins entities should pay for.
+        boolean inLogOrder = spec.isStrictOrder()
+                || (child.ordered()
+                        && partition.readsHistory()
+                        && (!mode.target().oneTenant() || child.entityOrder().get() == EntityOrder.JOINS));
         var dispatcher = new Dispatcher(
                 window,
                 mode.target(),

@@ -7,7 +7,6 @@ import dev.fanout.internal.dispatch.Call;
 import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.internal.failure.ChildHealth;
 import dev.fanout.internal.failure.FailurePolicy;
-import dev.fanout.internal.failure.FailureState.Fact;
 import dev.fanout.internal.failure.RetryTracker;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.Deadline;
@@ -69,8 +68,9 @@ final class PendingRetries {
         int attempts = tracker.failed(culprit.record(), failure, now, culprit.pageSucceeded());
         boolean suspect = mayBePoisonInHistory(failure);
         long entity = culprit.record().entityNo();
-        tracker.add(entity, Fact.FAILED_BEFORE, blamed);
-        tracker.add(entity, Fact.PASSED_IN_HISTORY, suspect && tracker.othersSucceeded(entity, call.failedSequence()));
+        if (suspect) {
+            tracker.failedInHistory(entity, call.failedSequence(), blamed);
+        }
         // With little traffic, nothing else can succeed to rule out an outage.
         // A new generation can wait, and must not go live by parking what an outage has rejected.
         int few = partition.attachment().isCopy() ? 1 : ChildHealth.MAX_POISON_ENTITIES;

@@ -43,6 +43,8 @@ public final class Window {
     /** The entities that are ready for a retry, in order of arrival. */
     final Set<EntityQueue> retries = new LinkedHashSet<>();
 
+    private final EntityTypes read = new EntityTypes();
+    private final EntityTypes accepted = new EntityTypes();
     private final MemoryBudget memoryBudget;
     private final int threads;
     private final boolean latestOnly;
@@ -70,6 +72,16 @@ public final class Window {
         this.memoryBudget = memoryBudget;
         this.threads = threads;
         this.latestOnly = latestOnly;
+    }
+
+    /** Returns the entity types of the records that were read from the log, also of those that were skipped. */
+    public EntityTypes typesRead() {
+        return read;
+    }
+
+    /** Returns the entity types of the events that have passed the filter. */
+    public EntityTypes typesAccepted() {
+        return accepted;
     }
 
     /** Returns the records that are neither in the window nor settled. */
@@ -144,6 +156,7 @@ public final class Window {
                 last.disposition = Disposition.GATED;
                 slot.settles(entity.waiting.removeLast());
             }
+            accepted.add(slot.record);
             entity.version = slot.version();
             entity.waiting.add(slot);
         } else if (slot.isRedelivery() && last != null) {

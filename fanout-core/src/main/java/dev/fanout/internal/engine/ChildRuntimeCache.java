@@ -123,7 +123,13 @@ final class ChildRuntimeCache<T> {
                 engineConfig.periodicWork().getOrDefault(spec.name(), PeriodicWork.NONE),
                 isSerial(spec),
                 ordered,
-                () -> EntityOrder.of(spec, child.attachment(), ordered, layout.get(), engineConfig.handlers()));
+                () -> EntityOrder.of(
+                        spec,
+                        child.attachment(),
+                        ordered,
+                        UpstreamChain.to(spec, engineConfig, childRegistry, layout.get()),
+                        layout.get(),
+                        engineConfig.handlers()));
     }
 
     private boolean isOrdered(Resource.PartitionResource<T> child) {

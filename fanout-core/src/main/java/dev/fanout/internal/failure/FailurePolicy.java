@@ -4,6 +4,7 @@ package dev.fanout.internal.failure;
 import dev.fanout.ChildSpec;
 import dev.fanout.CodecException;
 import dev.fanout.FailureKind;
+import dev.fanout.HandlerTimeoutException;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.VersionConflictException;
@@ -72,12 +73,8 @@ public record FailurePolicy(
             IllegalStateException.class,
             InterruptedException.class);
 
-    /**
-     * The SQLStates that are not about an event's values: a connection or login (08, 28), a cached plan or prepared statement
-     * (0A, 26), a missing object or privilege (3D, 3F, 42), a conflict (40, 55), the server (53, 57, 58), and a read-only
-     * transaction. XX is absent, because extensions use it for invalid values.
-     */
-    private static final Pattern OF_DATABASE = Pattern.compile("(08|0A|26|28|3D|3F|40|42|53|55|57|58)...|25006");
+    /** A connection or login, a lost prepared statement, a missing object or privilege, a conflict, the server, or no writes. */
+    private static final Pattern OF_DATABASE = Pattern.compile("(08|26|28|3D|3F|40|42|53|55|57|58)...|25006");
 
     /** The transient failures with which a running store rejects a stale write. */
     private static final Set<String> CONFLICT_RULES =
@@ -256,16 +253,17 @@ public record FailurePolicy(
                                 || sqlState(link).matches("2[23]..."));
     }
 
-    /** Returns the innermost SQLState, if it points to the database and the child retries the failure. */
+    /** Returns the innermost SQLState that points to the database. A timeout of fanout's own also ends the connection. */
     public @Nullable String databaseState(Outcome failure) {
-        return failure instanceof Outcome.Failed failed && !isPermanent(failure)
-                ? Throwables.chain(failed.cause()).stream()
-                        .map(FailurePolicy::sqlState)
-                        .filter(state -> state.length() == 5)
-                        .reduce((outer, inner) -> inner)
-                        .filter(OF_DATABASE.asMatchPredicate())
-                        .orElse(null)
-                : null;
+        List<Throwable> chain = failure instanceof Outcome.Failed failed ? Throwables.chain(failed.cause()) : List.of();
+        String state = "";
+        for (Throwable link : chain) {
+            state = sqlState(link).length() == 5 ? sqlState(link) : state;
+        }
+        boolean ofDatabase = OF_DATABASE.matcher(state).matches()
+                || (state.equals("0A000") && describe(failure).contains("cached plan"));
+        boolean timedOut = chain.stream().anyMatch(HandlerTimeoutException.class::isInstance);
+        return ofDatabase && !timedOut && !isPermanent(failure) ? state : null;
     }
 
     /** Uses reflection, because the core does not depend on JDBC. */

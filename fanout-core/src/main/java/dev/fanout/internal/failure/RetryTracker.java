@@ -98,12 +98,6 @@ public final class RetryTracker {
         return state.attempts;
     }
 
-    /** Adds a fact to the failure that was just recorded, if it holds. */
-    public synchronized void add(long entity, Fact fact, boolean holds) {
-        RetryState state = Objects.requireNonNull(failing.get(entity));
-        state.last = state.last.with(fact, holds);
-    }
-
     public ChildHealth health() {
         return childHealth;
     }
@@ -198,14 +192,13 @@ public final class RetryTracker {
         return Math.min(state.retryAt - now, hasRecovered ? state.earliestRetryAt - now : Long.MAX_VALUE);
     }
 
-    /** Records a failed call's sequence number. Returns whether a call that began after the entity's first has succeeded. */
-    public synchronized boolean othersSucceeded(long entity, long failedSequence) {
-        RetryState state = failing.get(entity);
-        if (state == null) {
-            return false;
-        }
+    /** Adds what a rebuild knows to the failure that was just recorded, whose call has the {@code failedSequence}. */
+    public synchronized void failedInHistory(long entity, long failedSequence, boolean failedBefore) {
+        RetryState state = Objects.requireNonNull(failing.get(entity));
         state.firstFailedCall = Math.min(state.firstFailedCall, failedSequence);
-        return childHealth.hasSucceededSince(state.firstFailedCall);
+        state.last = state.last
+                .with(Fact.FAILED_BEFORE, failedBefore)
+                .with(Fact.PASSED_IN_HISTORY, childHealth.hasSucceededSince(state.firstFailedCall));
     }
 
     /** Returns whether an entity has failed again, and nothing has succeeded since. */

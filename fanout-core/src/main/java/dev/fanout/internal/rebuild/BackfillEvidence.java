@@ -57,20 +57,14 @@ final class BackfillEvidence {
         int limit = Math.min(MAX_SAMPLES, samples.size() + SAMPLES_PER_PAGE);
         for (LogRecord record : page) {
             if (samples.size() < limit || samples.containsKey(record.entityNo())) {
-                samples.put(
-                        record.entityNo(),
-                        new Sample(
-                                record.event().version(),
-                                record.event().type(),
-                                record.event().occurredAt()));
+                Event event = record.event();
+                samples.put(record.entityNo(), new Sample(event.version(), event.type(), event.occurredAt()));
             }
         }
     }
 
     void onOutcome(Outcome outcome) {
-        if (outcome instanceof Outcome.Done) {
-            runEnded.set(true);
-        }
+        runEnded.compareAndSet(false, outcome instanceof Outcome.Done);
     }
 
     /** Records a failure that is not transient, and returns whether it points to the event. */

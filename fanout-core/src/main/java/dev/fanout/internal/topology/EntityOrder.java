@@ -13,14 +13,17 @@ public enum EntityOrder {
     NONE,
     /** The child is transactional, keeps that order, and can receive several entity types. */
     JOINS,
+    /** Likewise, but the declarations suggest one entity type. The events may still show another. */
+    MAY_JOIN,
     /** The child declares a strict order, which a repartition has given up. */
     GIVEN_UP;
 
-    /** Classifies a child. {@code ordered} says whether the partitions that it reads keep the order. */
+    /** Classifies a child. {@code ordered} says whether its partitions keep the order, and {@code path} has its upstream filters. */
     public static EntityOrder of(
             ChildSpec<?> child,
             Layout.Attachment attachment,
             boolean ordered,
+            UpstreamChain path,
             Layout layout,
             HandlerDeclarations handlers) {
         if (child.isStrictOrder()
@@ -39,10 +42,20 @@ public enum EntityOrder {
                 .or(() -> layout.stream(UpstreamChain.rootStream(layout, attachment))
                         .map(Layout.Stream::entityTypes))
                 .orElse(Set.of());
-        Filter filter = child.filter();
         boolean hasOneType = types.size() == 1
-                || (filter != null && !filter.isAnyType() && types.stream().anyMatch(type -> namesOnly(filter, type)));
-        return hasOneType ? NONE : JOINS;
+                || Stream.concat(
+                                Stream.ofNullable(child.filter()),
+                                path.filters().stream().flatMap(one -> Stream.ofNullable(one.declarative())))
+                        .anyMatch(filter -> !filter.isAnyType()
+                                && ((filter.types().size() == 1
+                                                && filter.prefixes().isEmpty())
+                                        || types.stream().anyMatch(type -> namesOnly(filter, type))));
+        return hasOneType ? MAY_JOIN : JOINS;
+    }
+
+    /** Returns whether the child joins entities, given whether it has received several entity types. */
+    public boolean joins(boolean hasSeveralTypes) {
+        return this == JOINS || (this == MAY_JOIN && hasSeveralTypes);
     }
 
     /** Only a name such as {@code order.placed} shows the entity type of an event type. */

@@ -29,7 +29,7 @@ final class JoinPhase {
     private static final long SECOND = Duration.ofSeconds(1).toNanos();
     private static final int EVENTS = 60;
     private static final String CHILD = "values";
-    private static final List<String> STATES = List.of("42P01", "42703", "25006", "57014", "40P01", "0A000");
+    private static final List<String> STATES = List.of("42P01", "42703", "25006", "57014", "40P01", "08006");
 
     private final Random random;
     private final ViolationReporter violations;

@@ -85,7 +85,7 @@ class JoiningChildTest extends VirtualScene {
     @ValueSource(strings = {"08006", "0A000", "25006", "3F000", "40001", "42P01", "53300", "55P03", "57014", "58030"})
     void a_failure_of_the_database_holds_the_partition(String state) {
         start(child -> child);
-        fail("p1", new RuntimeException(new SQLException("refused", state)));
+        fail("p1", new RuntimeException(new SQLException("refused: cached plan", state)));
         send("o1", "p1", "o2");
         time.pass(MINUTE.multipliedBy(14));
 
@@ -124,6 +124,7 @@ class JoiningChildTest extends VirtualScene {
     @CsvSource({
         "joining, 23503, true",
         "joining, 22P02, true",
+        "joining, 0A000, true",
         "joining, '', true",
         "concurrent, 42P01, false",
         "noRetry, 42P01, true"
@@ -143,8 +144,23 @@ class JoiningChildTest extends VirtualScene {
     }
 
     @Test
-    void a_child_of_one_entity_type_keeps_flowing_without_a_warning() {
+    void a_second_entity_type_shows_that_a_child_joins_although_its_filter_suggests_one() {
         start(child -> child.filter(Filter.type("order.*")));
+        fail("o1", new SQLException("refused", "42P01"));
+        try (MemoryTransaction tx = database.begin()) {
+            fanout.append(tx, Append.to("order", "o1").event("order.placed", null));
+            fanout.append(tx, Append.to("product", "p1").event("order.line_added", null));
+            tx.commit();
+        }
+        time.pass(MINUTE);
+
+        assertThat(seen()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"order.*", "order.saved"})
+    void a_child_of_one_entity_type_keeps_flowing_without_a_warning(String types) {
+        start(child -> child.filter(Filter.type(types)));
         fail("o1", new SQLException("refused", "42P01"));
         send("o1", "p1", "o2");
         time.pass(SECOND.multipliedBy(5));
@@ -310,6 +326,7 @@ class JoiningChildTest extends VirtualScene {
         time.pass(SECOND.multipliedBy(40));
 
         assertThat(seen()).hasSizeGreaterThanOrEqualTo(least);
+        assertThat(warnings()).isEmpty();
     }
 
     private void start(UnaryOperator<ChildSpec<MemoryTransaction>> options) {
