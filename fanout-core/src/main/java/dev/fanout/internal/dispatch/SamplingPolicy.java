@@ -7,8 +7,8 @@ import java.time.Duration;
 /**
  * Decides when every second call takes a sample from further on in the log. Oldest entities that all fail may share one dead
  * endpoint, and the back-off would need hours to pass thousands of them. A sample breaks the order across entities, so an ordered
- * child takes samples only when the failures have held other events up for five seconds. It waits only once, until the
- * failures cease. The dispatcher's lock guards the changes.
+ * child takes samples only when the failures have held other events up for five seconds. A read model waits once more
+ * after its first success, which often suffices to pass the failures in order. The dispatcher's lock guards the changes.
  */
 final class SamplingPolicy {
 
@@ -24,7 +24,7 @@ final class SamplingPolicy {
 
     private long blockingSince;
     private long lastFailure;
-    private boolean hasWaited;
+    private int waitsLeft;
     private volatile boolean active;
 
     SamplingPolicy(Dispatcher.Target target, CallBudget budget) {
@@ -50,9 +50,7 @@ final class SamplingPolicy {
     /** Records the end of a call. It has neither {@code succeeded} nor {@code failed} if it says nothing about the target. */
     void ended(Call call, boolean succeeded, boolean failed, boolean othersWait, long now) {
         boolean isOldest = call.kind == Call.Kind.OLDEST;
-        if (isOldest) {
-            failures = succeeded ? 0 : failures + (failed ? 1 : 0);
-        }
+        failures = !isOldest ? failures : succeeded ? 0 : failures + (failed ? 1 : 0);
         if (!target.ordered()) {
             active = failures >= FAILURES_IN_A_ROW;
             return;
@@ -60,16 +58,19 @@ final class SamplingPolicy {
         if (succeeded && call.kind == Call.Kind.SAMPLE) {
             budget.ruleOutOutage();
         }
-        if (!othersWait || (succeeded && isOldest)) {
+        if (!othersWait || (succeeded && (isOldest || waitsLeft > 0))) {
             blocks = false;
             active = false;
         } else if (isOldest && failed) {
             blockingSince = blocks ? blockingSince : call.begun;
-            hasWaited &= blocks || call.begun - lastFailure < ORDERED_DELAY_NANOS;
+            boolean isNewRun = !blocks && (lastFailure == 0 || call.begun - lastFailure >= ORDERED_DELAY_NANOS);
+            waitsLeft = !isNewRun ? waitsLeft : target.rollsBack() ? 2 : 1;
             blocks = true;
             lastFailure = now;
-            active = failures >= FAILURES_IN_A_ROW && (hasWaited || now - blockingSince >= ORDERED_DELAY_NANOS);
-            hasWaited |= active;
+            if (isWaiting() && (waitsLeft == 0 || now - blockingSince >= ORDERED_DELAY_NANOS)) {
+                active = true;
+                waitsLeft = Math.max(0, waitsLeft - 1);
+            }
         }
     }
 }

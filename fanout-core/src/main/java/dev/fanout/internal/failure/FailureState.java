@@ -30,10 +30,8 @@ public record FailureState(int attempts, int counted, Set<Fact> facts) {
         /** There was too little traffic to decide for all of {@code undecidedFor}. */
         QUIET_TOO_LONG,
         RETRIES_BEHIND,
-        /** In a rebuild: the child could not apply the event before it either. */
-        FAILED_BEFORE,
-        /** In a rebuild, whose entities get two attempts: a call that began after the first has succeeded. */
-        PASSED_IN_HISTORY,
+        /** In a rebuild: the event failed before it too, or a call that began after its first failed one has succeeded. */
+        BLAMED_IN_REBUILD,
         /** A repartition waits for the entity, and so do the events whose success could rule out an outage. */
         HOLDS_BARRIER,
         /** A declared schedule will retry the entity once it is parked. */

@@ -70,7 +70,7 @@ public enum PoisonRule {
         parksEarly |= state.has(Fact.HOLDS_BARRIER)
                 && state.attempts() > 1
                 && (state.has(Fact.AUTOMATIC) || state.has(Fact.HAS_SCHEDULE));
-        parksEarly |= (state.has(Fact.FAILED_BEFORE) || state.has(Fact.PASSED_IN_HISTORY)) && state.attempts() >= limit;
+        parksEarly |= state.has(Fact.BLAMED_IN_REBUILD) && state.attempts() >= limit;
         // The first failure uses up an attempt too, although no success can have followed it yet.
         return counted + 1 >= limit || parksEarly || hasWeakEvidence(state, limit);
     }

@@ -196,9 +196,8 @@ public final class RetryTracker {
     public synchronized void failedInHistory(long entity, long failedSequence, boolean failedBefore) {
         RetryState state = Objects.requireNonNull(failing.get(entity));
         state.firstFailedCall = Math.min(state.firstFailedCall, failedSequence);
-        state.last = state.last
-                .with(Fact.FAILED_BEFORE, failedBefore)
-                .with(Fact.PASSED_IN_HISTORY, childHealth.hasSucceededSince(state.firstFailedCall));
+        boolean passed = childHealth.hasSucceededSince(state.firstFailedCall);
+        state.last = state.last.with(Fact.BLAMED_IN_REBUILD, failedBefore || passed);
     }
 
     /** Returns whether an entity has failed again, and nothing has succeeded since. */
