@@ -113,6 +113,30 @@ class ParkedPagesTest {
     }
 
     @Test
+    void the_entity_page_shows_the_failure_that_holds_a_strict_child(TestDatabase shared) throws Exception {
+        try (Fanout<Connection> strict =
+                Fanout.builder(PostgresStore.builder(shared.pool(4))
+                                .schema("held")
+                                .build())
+                        .stream("held-in", s -> s.entities("held"))
+                        .child(
+                                "held",
+                                c -> c.of("held-in")
+                                        .strictOrder()
+                                        .projection(event -> Outcome.park("no such customer")))
+                        .build()) {
+            strict.start();
+            strict.inTransaction(tx -> strict.append(tx, Append.to("held", "1").event("saved", null)));
+            Browser reader = new Browser(Console.builder(strict).build());
+
+            await().atMost(Duration.ofSeconds(30))
+                    .untilAsserted(() -> assertThat(
+                                    reader.get("/entity?type=held&id=1").html())
+                            .contains("Failing", "no such customer"));
+        }
+    }
+
+    @Test
     void the_discard_of_one_event_is_refused_if_the_event_has_succeeded_since_the_question() throws Exception {
         EntityRef entity = EntityRef.of("single", "a");
         park(entity, "broken");

@@ -13,6 +13,7 @@ import dev.fanout.postgres.tests.kit.RevenueTable;
 import dev.fanout.postgres.tests.kit.Sales;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -21,7 +22,7 @@ import javax.sql.DataSource;
 
 /**
  * Three children that join entities, on a stream that is partitioned by tenant. The one with a strict order fails some
- * events twice, live and again in a replay.
+ * events twice, live and again in a replay. Another meets a missing table at some events.
  */
 final class Joins {
 
@@ -38,7 +39,9 @@ final class Joins {
     void declare(FanoutBuilder<Connection> builder, DataSource dataSource, int partitions) {
         builder.stream(
                 Sales.STREAM, s -> Sales.entities(s).partitions(partitions).partitioner(StreamSpec.Partitioner.TENANT));
-        builder.child(JOINED, c -> c.of(Sales.STREAM).transactional(new RevenueTable(dataSource, JOINED, event -> {})));
+        builder.child(
+                JOINED,
+                c -> c.of(Sales.STREAM).transactional(new RevenueTable(dataSource, JOINED, this::loseTableSometimes)));
         builder.child(
                 STRICT,
                 c -> c.of(Sales.STREAM)
@@ -54,6 +57,13 @@ final class Joins {
             typed = typed.on(EventType.of(entity + ".saved", Sales.Change.class), handler);
         }
         return typed;
+    }
+
+    private void loseTableSometimes(Event event) {
+        if (event.payload().as(Sales.Change.class).ordinal() % 31 == 5
+                && attempts.merge(event.id() + "/joined/" + event.replayed(), 1, Integer::sum) <= 2) {
+            throw new IllegalStateException(new SQLException("the table is being migrated", "42P01"));
+        }
     }
 
     private void failSome(Event event) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.Status;
 import dev.fanout.spring.boot.FanoutEvent;
@@ -21,10 +22,14 @@ import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.Id;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
@@ -45,6 +50,9 @@ class JoinedJpaHandlerTest {
     private static final String HANDLER = "values";
     private static final String WRONG_ORDERS =
             "select id from amount where id like 'o%' and id <> 'o' || cents order by 1";
+
+    /** What the handler of the price 2 does first. */
+    private static final AtomicReference<Consumer<EntityManager>> SECOND_PRICE = new AtomicReference<>();
 
     @FanoutEvent(type = "product.priced", entity = "product", id = "id")
     record Priced(String id, int cents) {}
@@ -71,13 +79,16 @@ class JoinedJpaHandlerTest {
         }
 
         @Transactional
-        @FanoutHandler(HANDLER)
+        @FanoutHandler(value = HANDLER, concurrency = "${threads:1}", noRetryOn = IllegalArgumentException.class)
         public void on(Priced price) {
+            if (price.cents() == 2) {
+                SECOND_PRICE.get().accept(entities);
+            }
             save(price.id(), price.cents());
         }
 
         @Transactional
-        @FanoutHandler(HANDLER)
+        @FanoutHandler(value = HANDLER, concurrency = "${threads:1}", noRetryOn = IllegalArgumentException.class)
         public void on(Placed order) {
             save(order.id(), entities.find(Amount.class, "p").cents);
         }
@@ -95,11 +106,27 @@ class JoinedJpaHandlerTest {
         }
     }
 
+    static class Orders {
+        private final EntityManager entities;
+
+        Orders(EntityManager entities) {
+            this.entities = entities;
+        }
+
+        @Transactional
+        @FanoutHandler("orders")
+        public void on(Placed order) {
+            String table = order.id().equals("o1") ? "mistyped" : "moved";
+            entities.createNativeQuery("insert into " + table + " values (1)").executeUpdate();
+        }
+    }
+
     private final TestDatabase database;
     private final HikariDataSource pool;
     private final LocalContainerEntityManagerFactoryBean hibernate = new LocalContainerEntityManagerFactoryBean();
 
     JoinedJpaHandlerTest(TestDatabase database) {
+        SECOND_PRICE.set(entities -> {});
         database.reset();
         database.execute("drop table if exists amount, moved; create table amount (id text primary key, cents int)");
         this.database = database;
@@ -152,6 +179,74 @@ class JoinedJpaHandlerTest {
             Applications.rebuild(context, HANDLER);
             assertRight(fanout, 3);
         });
+    }
+
+    /** The hold of the last row has ended, and the second row's price is parked. */
+    @ParameterizedTest
+    @CsvSource({
+        "exception, threads=1",
+        "parked, threads=1",
+        "select 1 / 0, threads=1",
+        "select * from mistyped, fanout.undecided-for=1s"
+    })
+    void an_order_passes_a_price_that_does_not_hold_the_partition(String fault, String property) {
+        SECOND_PRICE.set(entities -> {
+            switch (fault) {
+                case "exception" -> throw new IllegalStateException("a bug");
+                case "parked" -> throw new IllegalArgumentException("a bug");
+                default -> entities.createNativeQuery(fault).getResultList();
+            }
+        });
+        application().withPropertyValues(property).run(context -> {
+            Fanout<?> fanout = Applications.engine(context);
+            sell(context, 1, 2);
+            await().atMost(Applications.TIMEOUT)
+                    .until(() -> database.column(WRONG_ORDERS).equals(List.of("o2")));
+            SECOND_PRICE.set(entities -> {});
+            await().atMost(Applications.TIMEOUT).until(() -> {
+                fanout.children().requeue(HANDLER);
+                return database.number("select cents from amount where id = 'p'") == 2;
+            });
+
+            assertThat(fanout.status().problems())
+                    .extracting(Status.Problem::kind)
+                    .containsExactly("order_broken");
+        });
+    }
+
+    @Test
+    void a_price_that_holds_the_partition_can_be_given_up() {
+        SECOND_PRICE.set(
+                entities -> entities.createNativeQuery("select * from mistyped").getResultList());
+        application().run(context -> {
+            Fanout<?> fanout = Applications.engine(context);
+            sell(context, 1, 3);
+            awaitProblem(fanout, "product/p version 2");
+            assertThat(database.number("select count(*) from amount")).isEqualTo(2);
+
+            fanout.children().discardEvent(HANDLER, EntityRef.of("product", "p"), 2, Applications.TIMEOUT);
+            await().atMost(Applications.TIMEOUT).until(() -> database.number("select count(*) from amount") == 4);
+        });
+    }
+
+    @Test
+    void handlers_with_concurrency_or_of_one_entity_type_are_not_held() {
+        SECOND_PRICE.set(
+                entities -> entities.createNativeQuery("select * from mistyped").getResultList());
+        database.execute("create table moved (n int)");
+        application()
+                .withPropertyValues("threads=2")
+                .withBean(
+                        Orders.class,
+                        () -> new Orders(SharedEntityManagerCreator.createSharedEntityManager(hibernate.getObject())))
+                .run(context -> {
+                    sell(context, 1, 3);
+
+                    await().atMost(Applications.TIMEOUT)
+                            .until(() -> database.number("select count(*) from amount where id like 'o%'") == 3
+                                    && database.number("select count(*) from moved") == 2);
+                    assertThat(Applications.engine(context).status().problems()).isEmpty();
+                });
     }
 
     private void assertRight(Fanout<?> fanout, int rows) {
