@@ -64,6 +64,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A child with one call at a time, on one partition or partitioned by tenant, receives each event after its
  *       tenant's events that had committed before it was appended, and after its transaction's earlier events. That
  *       holds live and in a rebuild. Other entities pass an event that fails, unless the child declares a strict order.
+ *   <li>If such a child is transactional and receives several entity types, it also keeps that order through 15 minutes
+ *       of a database outage or migration. If another type passes a failed event, the status says so until a rebuild.
  *   <li>A graceful stop repeats no call that succeeds within its timeout of 30 seconds.
  *   <li>A process starts no call once another process may have taken over its work.
  *   <li>A crash repeats at most the running calls and about two seconds of finished work.
