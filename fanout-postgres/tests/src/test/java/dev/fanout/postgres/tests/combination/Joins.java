@@ -59,9 +59,10 @@ final class Joins {
         return typed;
     }
 
+    /** Fails an event once, because a second failure could come after the short {@code undecidedFor} has ended the hold. */
     private void loseTableSometimes(Event event) {
         if (event.payload().as(Sales.Change.class).ordinal() % 31 == 5
-                && attempts.merge(event.id() + "/joined/" + event.replayed(), 1, Integer::sum) <= 2) {
+                && attempts.merge(event.id() + "/joined/" + event.replayed(), 1, Integer::sum) == 1) {
             throw new IllegalStateException(new SQLException("the table is being migrated", "42P01"));
         }
     }
