@@ -55,10 +55,8 @@ public enum ProblemKind {
             Deliveries fail with an exception that points to the code or the event, such as a `NullPointerException`,
             a value too long for its column or an optimistic-lock conflict.
             The gauge `fanout_store_down` counts this kind too.
-            A strict child can also fail on a foreign key, because a line [was appended before its
-            order](failures.md#keep-a-strict-order).
-            Remedy: Fix the handler or filter. fanout retries, and may park an event that keeps failing. For such a line,
-            let the handler insert the missing order's row, and do not discard the event."""),
+            Remedy: Fix the handler or filter. fanout retries, and may park an event that keeps failing. A strict child's
+            line can [precede its order](failures.md#keep-a-strict-order): let the handler insert the missing row."""),
     STUCK(Rule.ERROR, """
             The lag does not fall, because the handler hangs or is too slow. The cause names a recent failure, if any.
             Remedy: Raise the `concurrency` if the problem advises that. Otherwise look for a hanging call in the
