@@ -156,6 +156,15 @@ public final class CallBudget {
         retries.close();
     }
 
+    /**
+     * Forgets failures, once between two successes. An ordered child takes its first sample five seconds late, and would otherwise
+     * have used up the calls that need no pause.
+     */
+    public void discount(int failures) {
+        firstAttempts.failures -= firstAttempts.shortened ? 0 : Math.min(failures, firstAttempts.failures);
+        firstAttempts.shortened = true;
+    }
+
     /** Lets first attempts pass a long run of failures without a pause, because an event beyond it has succeeded. */
     public void ruleOutOutage() {
         firstAttempts.free = MAX_FREE_FAILURES;
@@ -186,6 +195,7 @@ public final class CallBudget {
         private long startedAt;
         private boolean paused;
         private boolean mayBePoison;
+        private boolean shortened;
 
         long remaining(long now) {
             if (!paused || failures <= free) {
@@ -200,6 +210,7 @@ public final class CallBudget {
         void close() {
             free = Math.max(Math.max(FREE_FAILURES, free - 1), 2 * Math.min(failures, MAX_FREE_FAILURES / 2));
             failures = 0;
+            shortened = false;
         }
     }
 }

@@ -41,6 +41,9 @@ final class FlowChecker {
     private static final int CALLS_IN_FIRST_MINUTE = 450;
     private static final int CALLS_IN_LATER_MINUTE = 150;
 
+    /** A projection with one thread keeps its order for five seconds, and its back-off restarts with the samples. */
+    private static final int ORDERED_CALLS_IN_FIRST_MINUTE = 480;
+
     /** A consumer cannot sample its queue, so it works through what may be a run of poison items at this rate. */
     private static final int CALLS_BEHIND_POISON = 100;
 
@@ -163,13 +166,15 @@ final class FlowChecker {
     }
 
     private void checkBackoff(int pool) {
+        boolean ordered = setup.kind() != FlowSetup.Kind.CONSUMER && setup.concurrency() == 1;
+        int inFirstMinute = ordered ? ORDERED_CALLS_IN_FIRST_MINUTE : CALLS_IN_FIRST_MINUTE;
         for (long from = workload.outageFrom(); from + MINUTE <= end; from += MINUTE) {
             long start = from;
             long calls = history.calls().stream()
                     .filter(call -> call.pool() == pool && call.start >= start && call.start < start + MINUTE)
                     .count();
             int limit = from == workload.outageFrom()
-                    ? CALLS_IN_FIRST_MINUTE
+                    ? inFirstMinute
                     : CALLS_IN_LATER_MINUTE + (setup.kind() == FlowSetup.Kind.CONSUMER ? CALLS_BEHIND_POISON : 0);
             check(
                     calls <= limit,
