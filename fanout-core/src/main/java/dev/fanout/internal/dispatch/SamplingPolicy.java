@@ -19,8 +19,8 @@ final class SamplingPolicy {
     private final CallBudget budget;
     private int failures;
 
-    /** Whether other events have waited since {@link #blockingSince} without a break. */
-    private boolean blocks;
+    /** The last of those failures, during which other events have waited without a break. */
+    private int blockingFailures;
 
     private long blockingSince;
     private long lastFailure;
@@ -34,7 +34,7 @@ final class SamplingPolicy {
 
     void reset() {
         failures = 0;
-        blocks = false;
+        blockingFailures = 0;
         active = false;
     }
 
@@ -59,16 +59,17 @@ final class SamplingPolicy {
             budget.ruleOutOutage();
         }
         if (!othersWait || (succeeded && (isOldest || waitsLeft > 0))) {
-            blocks = false;
+            blockingFailures = 0;
             active = false;
         } else if (isOldest && failed) {
+            boolean blocks = blockingFailures++ > 0;
             blockingSince = blocks ? blockingSince : call.begun;
             boolean isNewRun = !blocks && (lastFailure == 0 || call.begun - lastFailure >= ORDERED_DELAY_NANOS);
             waitsLeft = !isNewRun ? waitsLeft : target.rollsBack() ? 2 : 1;
-            blocks = true;
             lastFailure = now;
             if (isWaiting() && (waitsLeft == 0 || now - blockingSince >= ORDERED_DELAY_NANOS)) {
                 active = true;
+                budget.discount(Math.max(0, blockingFailures - FAILURES_IN_A_ROW));
                 waitsLeft = Math.max(0, waitsLeft - 1);
             }
         }
