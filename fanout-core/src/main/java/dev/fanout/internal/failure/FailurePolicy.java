@@ -219,14 +219,11 @@ public record FailurePolicy(
 
     /** Returns whether the exception is typical of an unreachable target, or the child names its class as transient. */
     public boolean suggestsOutage(Outcome failure) {
-        if (!(failure instanceof Outcome.Failed failed)) {
+        if (!isTransient(failure) || !(failure instanceof Outcome.Failed failed)) {
             return false;
         }
         FailureKind kind = FailureKind.of(failed.cause());
-        return isTransient(failure)
-                && (kind == FailureKind.OUTAGE
-                        || kind == FailureKind.LIKELY_OUTAGE
-                        || listed(failed.cause(), kind) != Throwable.class);
+        return kind == FailureKind.LIKELY_OUTAGE || listed(failed.cause(), kind) != Throwable.class;
     }
 
     /** Returns what a failure points to. A child's lists do not matter here, because they only decide about retries. */
@@ -256,10 +253,7 @@ public record FailurePolicy(
     /** Returns the innermost SQLState that points to the database. A timeout of fanout's own also ends the connection. */
     public @Nullable String databaseState(Outcome failure) {
         List<Throwable> chain = failure instanceof Outcome.Failed failed ? Throwables.chain(failed.cause()) : List.of();
-        String state = "";
-        for (Throwable link : chain) {
-            state = sqlState(link).length() == 5 ? sqlState(link) : state;
-        }
+        String state = chain.stream().map(FailurePolicy::sqlState).reduce("", (a, b) -> b.length() == 5 ? b : a);
         boolean ofDatabase = OF_DATABASE.matcher(state).matches()
                 || (state.equals("0A000") && describe(failure).contains("cached plan"));
         boolean timedOut = chain.stream().anyMatch(HandlerTimeoutException.class::isInstance);

@@ -138,14 +138,9 @@ public final class RetryTracker {
     /** Also considers whether the entity {@linkplain Fact#HOLDS_BARRIER holds up a repartition}. */
     public synchronized boolean takeIfPoison(long entity, long now, boolean noOtherTraffic, boolean holdsBarrier) {
         RetryState state = failing.get(entity);
-        boolean poison = state != null && isPoison(state, now, noOtherTraffic, holdsBarrier);
-        if (poison) {
-            drop(entity);
+        if (state == null) {
+            return false;
         }
-        return poison;
-    }
-
-    private boolean isPoison(RetryState state, long now, boolean noOtherTraffic, boolean holdsBarrier) {
         boolean mayBeBehind = state.last.has(Fact.AUTOMATIC) && !childHealth.hasRecoveredSince(now - MAX_OVERDUE);
         boolean isOld = now - state.firstFailedAt >= settings.undecidedFor().toNanos();
         FailureState known = state.last
@@ -155,7 +150,11 @@ public final class RetryTracker {
                 .with(Fact.HOLDS_BARRIER, holdsBarrier)
                 .with(Fact.HAS_SCHEDULE, !policy.schedule().isEmpty())
                 .with(Fact.QUIET_TOO_LONG, noOtherTraffic && isOld);
-        return rule.judge(known, settings.attempts()) == FailureVerdict.POISON;
+        boolean poison = rule.judge(known, settings.attempts()) == FailureVerdict.POISON;
+        if (poison) {
+            drop(entity);
+        }
+        return poison;
     }
 
     /**

@@ -91,23 +91,19 @@ final class BackfillEvidence {
             Gate gate = store.cursors().gate(target.serving(), event.entity());
             return gate.parked() && gate.version() < event.version();
         }
-        long gate = formerGates(Set.of(record.entityNo())).getOrDefault(record.entityNo(), 0L);
-        if (hasNewSamples) {
-            Map<Long, Long> gates = formerGates(samples.keySet());
-            samples.forEach((entity, sample) -> {
-                if (gates.getOrDefault(entity, 0L) == sample.version()) {
-                    receivedTypes.add(sample.type());
-                    receivedSince = sample.occurredAt().isBefore(receivedSince) ? sample.occurredAt() : receivedSince;
-                }
-            });
-            hasNewSamples = false;
-        }
-        return gate > 0 ? gate < event.version() : !receivedSince.isAfter(event.occurredAt());
-    }
-
-    private Map<Long, Long> formerGates(Set<Long> entities) {
-        return store.cursors()
+        Set<Long> entities = new HashSet<>(hasNewSamples ? samples.keySet() : Set.of());
+        entities.add(record.entityNo());
+        Map<Long, Long> gates = store.cursors()
                 .earlier(target.attachment(), target.partition().partition(), entities)
                 .versions();
+        hasNewSamples = false;
+        samples.forEach((entity, sample) -> {
+            if (gates.getOrDefault(entity, 0L) == sample.version()) {
+                receivedTypes.add(sample.type());
+                receivedSince = sample.occurredAt().isBefore(receivedSince) ? sample.occurredAt() : receivedSince;
+            }
+        });
+        long gate = gates.getOrDefault(record.entityNo(), 0L);
+        return gate > 0 ? gate < event.version() : !receivedSince.isAfter(event.occurredAt());
     }
 }
