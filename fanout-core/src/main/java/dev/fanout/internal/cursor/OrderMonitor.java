@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The order holds within a tenant, so other tenants' events do not count. Those of the default tenant do, because it may own
  * shared entities. The children concerned have one call at a time, on the worker's thread; this class ignores all others.
  */
-final class OrderMonitor {
+public final class OrderMonitor {
 
     private static final int MAX_ENTITIES = 1_000;
 
@@ -101,8 +101,10 @@ final class OrderMonitor {
                 && !call.keepsOrder()
                 && window.typesRead().areSeveral()
                 && order.get().joins(window.typesAccepted().areSeveral())) {
-            warning = problem(name(call.slots().get(0).record().event())
-                    + " was applied before earlier events, to test for an outage after many failures");
+            warning = problem(
+                    attachment,
+                    name(call.slots().get(0).record().event())
+                            + " was applied before earlier events, to test for an outage after many failures");
         }
     }
 
@@ -125,8 +127,10 @@ final class OrderMonitor {
                         .filter(one -> passes(one, failed))
                         .findFirst()
                         .orElseThrow();
-                warning = problem(name(later.event()) + " was applied before " + failed.entity() + " version "
-                        + failed.version() + ", which had failed");
+                warning = problem(
+                        attachment,
+                        name(later.event()) + " was applied before " + failed.entity() + " version " + failed.version()
+                                + ", which had failed");
             }
         }
     }
@@ -159,10 +163,7 @@ final class OrderMonitor {
                     .forEach(one ->
                             behind.putIfAbsent(one.entity(), new Behind(one.entity(), -1, one.version(), -1, true)));
         } else if (kind == EntityOrder.GIVEN_UP) {
-            store.distances()
-                    .report(
-                            problem("events were delivered while a stream had several partitions by entity"),
-                            ProblemKind.UNTIL_RESOLVED);
+            report(store, attachment, "events were delivered while a stream had several partitions by entity");
         }
         started = true;
     }
@@ -193,7 +194,12 @@ final class OrderMonitor {
         return event.entity() + " version " + event.version();
     }
 
-    private Problem problem(String cause) {
+    /** Stores the warning for a cause that no single call shows. */
+    public static void report(Store<?> store, Attachment attachment, String cause) {
+        store.distances().report(problem(attachment, cause), ProblemKind.UNTIL_RESOLVED);
+    }
+
+    private static Problem problem(Attachment attachment, String cause) {
         String subject = IncompleteRebuilds.subject(attachment.declared(), attachment.generation());
         return ProblemKind.ORDER_BROKEN.problem(
                 subject,

@@ -6,6 +6,7 @@ import dev.fanout.Settings;
 import dev.fanout.internal.cursor.ChildRuntime;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.cursor.CursorWorker;
+import dev.fanout.internal.cursor.OrderMonitor;
 import dev.fanout.internal.cursor.PartitionDelivery;
 import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
@@ -13,6 +14,7 @@ import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerHandle;
+import dev.fanout.internal.topology.EntityOrder;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.History;
@@ -21,7 +23,6 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.PartitionSet;
 import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
-import dev.fanout.spi.Log;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.ErasureEvidence;
@@ -58,9 +59,12 @@ public final class PartitionBackfill<T> {
     private final LogCache logCache;
     private final CursorWorker worker;
     private final ErasureEvidence erasureEvidence;
-    private final Log log;
     private final AtomicLong erasures;
+    private final Store<T> store;
     private long seenErasures;
+
+    /** Whether the child joins entities, and the replay has kept their order so far. */
+    private boolean expectsOrder;
 
     /**
      * Describes the partition to backfill.
@@ -97,7 +101,8 @@ public final class PartitionBackfill<T> {
             CursorContext cursorContext,
             WorkerHandle handle) {
         this.erasureEvidence = ErasureEvidence.of(store);
-        this.log = store.log();
+        this.store = store;
+        this.expectsOrder = ordered != null && childRuntime.entityOrder().get() == EntityOrder.JOINS;
         this.erasures = cursorContext.erasures();
         this.seenErasures = erasures.get();
         this.lease = backfillTarget.lease();
@@ -179,7 +184,7 @@ public final class PartitionBackfill<T> {
         }
         long knownErasures = erasures.get();
         if (knownErasures != seenErasures) {
-            reader.replaceErased(erasureEvidence, log);
+            reader.replaceErased(erasureEvidence, store.log());
             seenErasures = knownErasures;
         }
 
@@ -191,6 +196,10 @@ public final class PartitionBackfill<T> {
         Optional<Place> place = reader.unstored();
         if (place.isEmpty()) {
             return settled || reader.reads() != reads ? NextStep.NOW : nextStep;
+        }
+        if (expectsOrder && place.get().entity() > 0) {
+            OrderMonitor.report(store, attachment, "a rebuild replayed the events entity by entity");
+            expectsOrder = false;
         }
         try {
             history.move(lease, rebuild, partition, cursors.lastCheckpoint(), place.get());

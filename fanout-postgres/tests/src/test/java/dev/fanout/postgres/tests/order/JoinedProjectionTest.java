@@ -187,6 +187,22 @@ class JoinedProjectionTest {
     }
 
     @Test
+    void a_rebuild_that_cannot_keep_the_order_leaves_the_warning() throws Exception {
+        build(child -> child).start();
+        commitEach(sales.customer(1, "BR"));
+        rows();
+        database.execute("alter table fanout.event alter seq restart with 100");
+        commitEach(sales.price(1, 1));
+        database.execute("alter table fanout.event alter seq restart with 50");
+        commitEach(sales.price(1, 2).historyOnly(), sales.price(1, 3));
+        database.execute("alter table fanout.event alter seq restart with 200");
+        rows();
+
+        rebuild();
+        assertThat(fanout.status().problems()).singleElement().asString().contains("order_broken", "entity by entity");
+    }
+
+    @Test
     void the_warning_is_stored_although_the_handler_sets_another_role() throws Exception {
         fanout = Fanout.builder(PostgresStore.of(pool)).stream(Sales.STREAM, Sales::entities)
                 .child(
