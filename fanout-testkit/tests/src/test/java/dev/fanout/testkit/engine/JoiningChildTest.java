@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Append;
 import dev.fanout.ChildSpec;
+import dev.fanout.DeliveryContext;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
@@ -275,13 +276,14 @@ class JoiningChildTest extends VirtualScene {
         assertThat(warnings()).isEmpty();
     }
 
-    @Test
-    void a_replay_keeps_the_order_across_tenants() {
+    @ParameterizedTest
+    @CsvSource({"3, 80", "1000, 1200"})
+    void a_replay_keeps_the_order_across_tenants(int tenants, int events) {
         start(child -> child);
         List<String> sent = new ArrayList<>();
-        for (int n = 0; n < 80; n++) {
+        for (int n = 0; n < events; n++) {
             String id = (n % 10 == 0 ? "p" : "o") + n;
-            sendFor(n % 10 == 0 ? EntityRef.DEFAULT_TENANT : "tenant" + n % 3, id);
+            sendFor(n % 10 == 0 ? EntityRef.DEFAULT_TENANT : "tenant" + n % tenants, id);
             sent.add(id);
             time.pass(SECOND);
         }
@@ -289,6 +291,37 @@ class JoiningChildTest extends VirtualScene {
         time.pass(MINUTE);
 
         assertThat(seen()).isEqualTo(sent);
+    }
+
+    @Test
+    void a_replay_of_one_entity_type_shares_a_delivery_context_between_the_events_of_a_tenant() {
+        int[] opened = {0};
+        fanout = Fanout.builder(connect()).stream("sales", stream -> stream.entities("order"))
+                .deliveryContext(new DeliveryContext() {
+                    @Override
+                    public AutoCloseable open(String tenant) {
+                        opened[0]++;
+                        return () -> {};
+                    }
+
+                    @Override
+                    public AutoCloseable openForReset() {
+                        return () -> {};
+                    }
+                })
+                .child(CHILD, child -> child.of("sales").transactional(new Values(0)))
+                .build();
+        fanout.start();
+        for (int n = 0; n < 400; n++) {
+            sendFor("tenant" + n % 4, "o" + n);
+        }
+        time.pass(MINUTE);
+        opened[0] = 0;
+        fanout.rebuilds().start(CHILD);
+        time.pass(MINUTE);
+
+        assertThat(seen()).hasSize(400);
+        assertThat(opened[0]).isLessThan(100);
     }
 
     @Test

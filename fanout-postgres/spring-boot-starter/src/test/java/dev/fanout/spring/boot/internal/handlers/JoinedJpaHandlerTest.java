@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.Append;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
+import dev.fanout.Rebuild;
 import dev.fanout.Status;
+import dev.fanout.spring.boot.EventAppender;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.OnReset;
@@ -21,9 +24,14 @@ import dev.fanout.testkit.TestDatabase;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.Id;
+import java.time.DateTimeException;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -54,11 +62,21 @@ class JoinedJpaHandlerTest {
     /** What the handler of the price 2 does first. */
     private static final AtomicReference<Consumer<EntityManager>> SECOND_PRICE = new AtomicReference<>();
 
+    /** What the handler of an order does first. */
+    private static final AtomicReference<BiConsumer<Placed, EntityManager>> ORDER = new AtomicReference<>();
+
     @FanoutEvent(type = "product.priced", entity = "product", id = "id")
     record Priced(String id, int cents) {}
 
-    @FanoutEvent(type = "order.placed", entity = "order", id = "id")
-    record Placed(String id) {}
+    @FanoutEvent(type = "order.placed", entity = "order", id = "id", tenant = "tenant")
+    record Placed(String id, String tenant) {
+        Placed(String id) {
+            this(id, EntityRef.DEFAULT_TENANT);
+        }
+    }
+
+    @FanoutEvent(type = "line.added", entity = "line", id = "id")
+    record Line(String id, String order) {}
 
     @Entity(name = "amount")
     static class Amount {
@@ -90,6 +108,7 @@ class JoinedJpaHandlerTest {
         @Transactional
         @FanoutHandler(value = HANDLER, concurrency = "${threads:1}", noRetryOn = IllegalArgumentException.class)
         public void on(Placed order) {
+            ORDER.get().accept(order, entities);
             save(order.id(), entities.find(Amount.class, "p").cents);
         }
 
@@ -121,14 +140,69 @@ class JoinedJpaHandlerTest {
         }
     }
 
+    /** A line has a foreign key to its order. */
+    static class Lines {
+        private final EntityManager entities;
+        private volatile boolean insertsMissingOrder;
+
+        Lines(EntityManager entities) {
+            this.entities = entities;
+        }
+
+        @Transactional
+        @FanoutHandler(value = "lines", stream = "sales")
+        public void on(Placed order) {
+            run("insert into head values (?, true) on conflict (id) do update set placed = true", order.id());
+        }
+
+        @Transactional
+        @FanoutHandler(value = "lines", stream = "sales")
+        public void on(Line line) {
+            if (insertsMissingOrder) {
+                run("insert into head values (?, false) on conflict do nothing", line.order());
+            }
+            run("insert into line values (?)", line.order());
+        }
+
+        public void insertMissingOrders() {
+            insertsMissingOrder = true;
+        }
+
+        private void run(String sql, String id) {
+            entities.createNativeQuery(sql).setParameter(1, id).executeUpdate();
+        }
+    }
+
+    static class StrictLines extends Lines {
+        StrictLines(EntityManager entities) {
+            super(entities);
+        }
+
+        @Override
+        @Transactional
+        @FanoutHandler(value = "lines", stream = "sales", strictOrder = true)
+        public void on(Placed order) {
+            super.on(order);
+        }
+
+        @Override
+        @Transactional
+        @FanoutHandler(value = "lines", stream = "sales", strictOrder = true)
+        public void on(Line line) {
+            super.on(line);
+        }
+    }
+
     private final TestDatabase database;
     private final HikariDataSource pool;
     private final LocalContainerEntityManagerFactoryBean hibernate = new LocalContainerEntityManagerFactoryBean();
 
     JoinedJpaHandlerTest(TestDatabase database) {
         SECOND_PRICE.set(entities -> {});
+        ORDER.set((order, entities) -> {});
         database.reset();
-        database.execute("drop table if exists amount, moved; create table amount (id text primary key, cents int)");
+        database.execute(
+                "drop table if exists amount, moved, line, head; create table amount (id text primary key, cents int)");
         this.database = database;
         this.pool = database.pool(8);
         hibernate.setDataSource(pool);
@@ -249,6 +323,118 @@ class JoinedJpaHandlerTest {
                 });
     }
 
+    @Test
+    void a_line_that_fails_on_its_foreign_key_succeeds_once_its_order_has_passed_it() {
+        withLines(Lines.class, Lines::new).run(context -> {
+            commit(context, List.of(new Line("l1", "o1"), new Priced("p", 1), new Placed("o1")));
+
+            Drained.await(Applications.engine(context), Applications.TIMEOUT);
+            assertThat(database.column("select head from line")).containsExactly("o1");
+        });
+    }
+
+    @Test
+    void a_line_that_precedes_its_order_at_the_commit_holds_a_strict_child_until_the_handler_inserts_the_order() {
+        withLines(StrictLines.class, StrictLines::new)
+                .withPropertyValues("fanout.publish=at-commit")
+                .run(context -> {
+                    Fanout<?> fanout = Applications.engine(context);
+                    commit(context, List.of(new Priced("p", 1)));
+                    transaction(context).executeWithoutResult(status -> {
+                        context.publishEvent(new Placed("o1"));
+                        context.getBean(EventAppender.class)
+                                .append(Append.to("line", "l1").event("line.added", new Line("l1", "o1")));
+                    });
+                    await().atMost(Applications.TIMEOUT)
+                            .untilAsserted(() -> assertThat(fanout.inspect()
+                                            .deliveries(EntityRef.of("line", "l1"))
+                                            .toString())
+                                    .contains("foreign key"));
+
+                    context.getBean(Lines.class).insertMissingOrders();
+                    Drained.await(fanout, Applications.TIMEOUT);
+                    assertThat(database.column("select l.head from line l join head h on h.id = l.head and h.placed"))
+                            .containsExactly("o1");
+                });
+    }
+
+    @Test
+    void a_rebuild_keeps_the_order_between_tenants_and_their_shared_catalogue() {
+        application().run(context -> {
+            Fanout<?> fanout = Applications.engine(context);
+            for (int cents = 1; cents <= 12; cents++) {
+                commit(context, List.of(new Priced("p", cents), new Placed("o" + cents, "tenant" + cents % 3)));
+                Drained.await(fanout, Applications.TIMEOUT);
+            }
+
+            Applications.rebuild(context, HANDLER);
+            assertRight(fanout, 13);
+        });
+    }
+
+    @Test
+    void a_rebuild_waits_out_an_error_page_that_looks_like_a_bug() {
+        application().run(context -> {
+            Fanout<?> fanout = Applications.engine(context);
+            commit(context, List.of(new Priced("p", 1)));
+            commit(context, orders("n", 200));
+            Drained.await(fanout, Applications.TIMEOUT);
+            AtomicInteger calls = new AtomicInteger();
+            ORDER.set((order, entities) -> {
+                if (calls.incrementAndGet() > 20 && calls.get() < 100) {
+                    // The handler's noRetryOn covers NumberFormatException.
+                    throw new DateTimeException("an error page");
+                }
+            });
+
+            assertThat(Applications.rebuild(context, HANDLER).state()).isEqualTo(Rebuild.State.DONE);
+            assertThat(fanout.children().parked(HANDLER)).isEmpty();
+            assertRight(fanout, 201);
+        });
+    }
+
+    @Test
+    void healthy_orders_pass_an_import_that_violates_a_constraint() {
+        ORDER.set((order, entities) -> {
+            if (order.id().startsWith("bad")) {
+                entities.createNativeQuery("insert into amount values (null)").executeUpdate();
+            }
+        });
+        application().run(context -> {
+            commit(context, List.of(new Priced("p", 1)));
+            commit(context, orders("bad", 1_000));
+            for (Placed order : orders("n", 30)) {
+                commit(context, List.of(order));
+            }
+
+            await().atMost(Applications.TIMEOUT).until(() -> database.number("select count(*) from amount") == 31);
+        });
+    }
+
+    private static List<Placed> orders(String prefix, int count) {
+        return IntStream.range(0, count).mapToObj(n -> new Placed(prefix + n)).toList();
+    }
+
+    private <L extends Lines> ApplicationContextRunner withLines(Class<L> type, Function<EntityManager, L> handler) {
+        database.execute(
+                "create table head (id text primary key, placed bool); create table line (head text references head)");
+        return application()
+                .withPropertyValues(
+                        "fanout.streams.sales.entities=product,order,line", "fanout.streams.order.entities=other")
+                .withBean(
+                        type,
+                        () -> handler.apply(
+                                SharedEntityManagerCreator.createSharedEntityManager(hibernate.getObject())));
+    }
+
+    private static void commit(ApplicationContext context, List<?> events) {
+        transaction(context).executeWithoutResult(status -> events.forEach(context::publishEvent));
+    }
+
+    private static TransactionTemplate transaction(ApplicationContext context) {
+        return new TransactionTemplate(context.getBean(JpaTransactionManager.class));
+    }
+
     private void assertRight(Fanout<?> fanout, int rows) {
         Drained.await(fanout, Applications.TIMEOUT);
         assertThat(database.number("select count(*) from amount")).isEqualTo(rows);
@@ -264,11 +450,9 @@ class JoinedJpaHandlerTest {
     }
 
     private static void sell(ApplicationContext context, int fromCents, int toCents) {
-        TransactionTemplate transaction = new TransactionTemplate(context.getBean(JpaTransactionManager.class));
         for (int cents = fromCents; cents <= toCents; cents++) {
-            for (Object event : List.of(new Priced("p", cents), new Placed("o" + cents))) {
-                transaction.executeWithoutResult(status -> context.publishEvent(event));
-            }
+            commit(context, List.of(new Priced("p", cents)));
+            commit(context, List.of(new Placed("o" + cents)));
         }
     }
 
