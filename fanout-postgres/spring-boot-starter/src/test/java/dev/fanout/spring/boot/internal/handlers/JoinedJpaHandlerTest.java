@@ -347,7 +347,7 @@ class JoinedJpaHandlerTest {
                     });
                     await().atMost(Applications.TIMEOUT)
                             .untilAsserted(() -> assertThat(fanout.inspect()
-                                            .deliveries(EntityRef.of("line", "l1"))
+                                            .problems(fanout.status())
                                             .toString())
                                     .contains("foreign key"));
 
