@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 
 class NamedParametersTest {
 
-    private static final Pattern INCLUDE = Pattern.compile("\\$\\{include:([a-z/-]+) ?([^}]*)}");
+    private static final Pattern INCLUDE = Pattern.compile("\\$\\{(?:include|option):([a-z/-]+) ?([^}]*)}");
     private static final Pattern LITERAL = Pattern.compile("\"([a-z][a-z_/-]*)\"");
     private static final Pattern SET = Pattern.compile("\\.set(?:Causes?|Stream|Texts|Longs|Ints)?\\(\\s*\"(\\w+)\"");
 
