@@ -16,6 +16,9 @@ CASE
     ELSE NULL::integer[]
 END,
     history      text,
+    sources      integer[] not null default '{}'::integer[],
+    included     integer[] not null default '{}'::integer[],
+    boundary     bigint not null default 0,
     PRIMARY KEY (no),
     UNIQUE (name),
     CHECK (lane >= 0 AND lane <= 7),
@@ -836,12 +839,13 @@ begin
 end
 $function$;
 
--- function publish_few (V11, V14)
+-- function publish_few (V11, V14, V47)
 -- Calls begin_publication, then publishes like publish.sql, one row at a time. If more than p_few rows are due, it writes nothing
 -- and returns no row. If none is due, it returns one row with a null outbox_id.
 --
 -- One statement selects the rows above the mark and those in the missing ranges: two snapshots would miss a row that commits between
 -- them. running is read before that snapshot and next after it, so both hold for it.
+-- publish_few as in V14, for a lane whose streams p_sources are included in others. Other lanes keep that one.
 CREATE OR REPLACE FUNCTION fanout.publish_few(p_streams integer[], p_partitions integer[], p_tails bigint[], p_lane integer, p_mark bigint, p_low bigint[], p_high bigint[], p_limit integer, p_few integer, p_bytes bigint, p_with_events boolean, p_repartitioned integer[])
  RETURNS TABLE(running bigint, next bigint, outbox_id bigint, stream integer, partition integer, "position" bigint, committed_at timestamp with time zone, entity_no bigint, version bigint, size integer, id uuid, type text, deleted boolean, headers jsonb, occurred_at timestamp with time zone, tenant text, entity_type text, entity_id text, payload jsonb)
  LANGUAGE plpgsql
@@ -913,6 +917,100 @@ begin
             end if;
         end if;
         return next;
+    end loop;
+    if "position" is null then
+        return next;
+    end if;
+end
+$function$;
+
+CREATE OR REPLACE FUNCTION fanout.publish_few(p_streams integer[], p_partitions integer[], p_tails bigint[], p_lane integer, p_mark bigint, p_low bigint[], p_high bigint[], p_limit integer, p_few integer, p_bytes bigint, p_with_events boolean, p_repartitioned integer[], p_sources integer[])
+ RETURNS TABLE(running bigint, next bigint, outbox_id bigint, stream integer, partition integer, "position" bigint, committed_at timestamp with time zone, entity_no bigint, version bigint, size integer, id uuid, type text, deleted boolean, headers jsonb, occurred_at timestamp with time zone, tenant text, entity_type text, entity_id text, payload jsonb)
+ LANGUAGE plpgsql
+ ROWS 1
+AS $function$
+declare
+    v_unused    text;
+    v_snapshot  pg_catalog.pg_snapshot;
+    v_xmax      bigint;
+    v_limit     integer := least(p_limit, p_few + 1);
+    v_rows      tid[];
+    v_row       tid;
+    v_event_seq bigint;
+    v_now       timestamptz;
+    v_position  bigint;
+    v_bytes     bigint := 0;
+    v_streams   integer[];
+    v_parts     integer[];
+begin
+    v_unused := fanout.begin_publication(p_streams, p_partitions, p_tails);
+    v_snapshot := pg_catalog.pg_current_snapshot();
+    if pg_catalog.cardinality(p_low) = 0 then
+        v_rows := array(select o.ctid from fanout.outbox o where o.lane = p_lane and o.id > p_mark order by o.id limit v_limit);
+    else
+        v_rows := array(
+            select p.ctid
+              from ((select o.ctid, o.id from fanout.outbox o where o.lane = p_lane and o.id > p_mark order by o.id limit v_limit)
+                    union all
+                    (select l.ctid, l.id
+                       from (select pg_catalog.unnest(p_low) as low, pg_catalog.unnest(p_high) as high) r
+                      cross join lateral (select o.ctid, o.id from fanout.outbox o
+                                           where o.lane = p_lane and o.id between r.low and r.high order by o.id limit v_limit) l)) p
+             order by p.id limit v_limit);
+    end if;
+    if pg_catalog.cardinality(v_rows) > p_few then
+        return;
+    end if;
+
+    v_now := pg_catalog.clock_timestamp();
+    v_xmax := pg_catalog.pg_snapshot_xmax(v_snapshot)::text::bigint;
+    running := pg_catalog.pg_snapshot_xmin(v_snapshot)::text::bigint;
+    -- age() keeps its reference point for the whole transaction, so its first call MUST follow the selection of the rows.
+    publish_few.next := v_xmax + ((pg_catalog.age('3'::xid)::bigint + 3 - v_xmax) & 4294967295);
+
+    -- The calling statement's snapshot keeps VACUUM from reusing a ctid.
+    foreach v_row in array v_rows loop
+        delete from fanout.outbox o where o.ctid = v_row
+        returning o.id, o.event_seq, o.stream, o.partition into outbox_id, v_event_seq, stream, publish_few.partition;
+        continue when not found; -- another relay has published the row
+        publish_few.partition := fanout.published_partition(publish_few.stream, publish_few.partition, v_event_seq, p_repartitioned);
+
+        if p_with_events and v_bytes <= p_bytes then
+            select e.entity_no, e.version, e.size, e.id, e.type, e.deleted, e.headers, e.occurred_at, n.tenant, n.type, n.id, e.payload
+              into entity_no, version, size, id, type, deleted, headers, occurred_at, tenant, entity_type, entity_id, payload
+              from fanout.event e
+              left join lateral (select o.tenant, o.type, o.id from fanout.entity o where o.no = e.entity_no limit 1) n on true
+             where e.seq = v_event_seq;
+            v_bytes := v_bytes + coalesce(size, 0);
+            if v_bytes > p_bytes then
+                headers := null;
+                payload := null;
+            end if;
+        end if;
+
+        v_streams := '{}';
+        if publish_few.stream = any (p_sources) then
+            select coalesce(pg_catalog.array_agg(s.no), '{}'),
+                   pg_catalog.array_agg(case s.partitions when 1 then 0 else fanout.reroute(s.no, 0, v_event_seq) end)
+              into v_streams, v_parts
+              from fanout.stream s
+             where fanout.is_copied(s.no, s.included, publish_few.stream, (select e.streams from fanout.event e where e.seq = v_event_seq));
+        end if;
+        for i in 0 .. pg_catalog.cardinality(v_streams) loop
+            if i > 0 then
+                stream := v_streams[i];
+                publish_few.partition := v_parts[i];
+            end if;
+            select l.position, l.committed_at into v_position, committed_at
+              from fanout.log l
+             where l.stream = publish_few.stream and l.partition = publish_few.partition
+             order by l.position desc limit 1;
+            "position" := coalesce(v_position + 1, 0);
+            committed_at := greatest(committed_at, v_now);
+            insert into fanout.log (stream, partition, position, event_seq, committed_at)
+            values (publish_few.stream, publish_few.partition, publish_few.position, v_event_seq, publish_few.committed_at);
+            return next;
+        end loop;
     end loop;
     if "position" is null then
         return next;

@@ -72,10 +72,11 @@ begin
 end
 $function$;
 
--- function reached_streams (V13, V22)
+-- function reached_streams (V13, V22, V47)
 -- The streams that an entity's events were appended to. If pruning has removed some of the events, this includes each pruned stream
 -- that carries the entity's type, or that has a child with a gate for the entity.
 -- As in V13, and with the streams of expired events.
+-- As in V22, and with the gates below a stream that includes the pruned one.
 CREATE OR REPLACE FUNCTION fanout.reached_streams(p_entity_no bigint, p_type text)
  RETURNS integer[]
  LANGUAGE plpgsql
@@ -89,7 +90,7 @@ begin
         union
         select s.no
           from fanout.pruned p
-          join fanout.stream s on s.no = p.stream
+          join fanout.stream s on p.stream = any (s.no || s.included)
          where not exists (select from fanout.event v where v.entity_no = p_entity_no and v.version = 1)
            and (p_type = any (s.entity_types)
                 or exists (select from fanout.attachment a

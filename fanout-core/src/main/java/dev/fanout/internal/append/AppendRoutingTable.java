@@ -35,6 +35,7 @@ public final class AppendRoutingTable {
     private final Map<String, String> parents = new TreeMap<>();
     private final Map<String, TargetStreams> byType = new HashMap<>();
     private final Set<String> deleted = new TreeSet<>();
+    private final Map<String, List<Layout.Stream>> undeclared = new HashMap<>();
 
     /** The streams that an append is routed to, and the names of those that this process declares. */
     public record TargetStreams(List<Layout.Stream> streams, Set<String> names) {
@@ -82,7 +83,23 @@ public final class AppendRoutingTable {
                 .flatMap(spec -> spec.entityTypes().stream())
                 .forEach(type ->
                         routingTable.byType.computeIfAbsent(type, key -> routingTable.streamsForType(key, declared)));
+        for (Layout.Stream stream : layout.streams()) {
+            if (!routingTable.byName.containsKey(stream.name())
+                    && layout.attachments().stream().anyMatch(child -> child.stream() == stream.no())) {
+                stream.entityTypes().stream()
+                        .filter(routingTable.byType::containsKey)
+                        .forEach(type -> routingTable
+                                .undeclared
+                                .computeIfAbsent(type, any -> new ArrayList<>())
+                                .add(stream));
+            }
+        }
         return routingTable;
+    }
+
+    /** Returns the streams with children that only other processes declare for an entity type that this one routes. */
+    List<Layout.Stream> undeclaredCarriers(String entityType) {
+        return undeclared.getOrDefault(entityType, List.of());
     }
 
     /** Builds the routes like {@link #refresh(List, Layout)}, and adds those that the handlers of other processes need. */

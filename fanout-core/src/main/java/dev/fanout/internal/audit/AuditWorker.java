@@ -17,6 +17,7 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.AuditRecords;
+import dev.fanout.spi.internal.Inclusions;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -169,7 +170,9 @@ public final class AuditWorker<T> implements Worker {
         }
         if (run == null) {
             opening.run(context, () -> {
-                target = child == null ? null : Target.of(child, layout, config, registry);
+                target = child == null
+                        ? null
+                        : Target.of(child, layout, Inclusions.sources(context.store()), config, registry);
                 AuditedStore store = child == null
                         ? audit.store()
                         : context.call(

@@ -8,10 +8,13 @@ import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.internal.AuditRecords.Scope;
+import dev.fanout.spi.internal.Inclusions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +29,7 @@ record Target(List<Attachment> path, @Nullable ChildFilter filter, Set<String> e
     /** Returns the child's attachment, or empty while it is detached or its store is being refilled. */
     static Optional<Attachment> auditable(Layout layout, String child) {
         return layout.attachment(child)
-                .filter(attachment -> layout.filling(attachment).isEmpty());
+                .filter(attachment -> layout.filling(attachment).isEmpty() && !Inclusions.isAwaiting(attachment));
     }
 
     /** Identifies a life of the child's store and gates. */
@@ -34,14 +37,22 @@ record Target(List<Attachment> path, @Nullable ChildFilter filter, Set<String> e
         return child.no() + "/" + child.epoch();
     }
 
-    static <T> Target of(Attachment child, Layout layout, EngineConfig<T> config, ChildRegistry<T> registry) {
+    static <T> Target of(
+            Attachment child,
+            Layout layout,
+            Map<Integer, List<Integer>> sources,
+            EngineConfig<T> config,
+            ChildRegistry<T> registry) {
         List<Attachment> path = new ArrayList<>(UpstreamChain.upstream(layout, child));
         path.add(child);
         UpstreamChain chain = UpstreamChain.to(registry.find(child.child()).orElseThrow(), config, registry, layout);
         return new Target(
                 path,
                 chain.unknown().isEmpty() ? chain.childFilter() : null,
-                layout.stream(path.get(0).stream()).orElseThrow().entityTypes());
+                Inclusions.roots(path.get(0).stream(), sources).stream()
+                        .flatMap(root -> layout.stream(root).stream())
+                        .flatMap(root -> root.entityTypes().stream())
+                        .collect(Collectors.toUnmodifiableSet()));
     }
 
     Attachment child() {

@@ -15,6 +15,7 @@ import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.HistoryPolicies;
+import dev.fanout.spi.internal.Inclusions;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -82,6 +83,7 @@ public final class AppliedProbe {
         }
 
         return layout.attachment(upstreamChain.links().get(0).child())
+                .filter(attachment -> !Inclusions.isBackfilled(attachment))
                 .flatMap(layout::filling)
                 .filter(this::isBackfilling)
                 .map(rebuild -> Applied.REBUILDING);

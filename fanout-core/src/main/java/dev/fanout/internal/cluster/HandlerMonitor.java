@@ -3,6 +3,7 @@ package dev.fanout.internal.cluster;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.Status.Problem;
+import dev.fanout.internal.append.OutdatedRoutes;
 import dev.fanout.internal.topology.Announcements;
 import dev.fanout.internal.topology.DeclaredFilter;
 import dev.fanout.internal.topology.EngineConfig;
@@ -40,12 +41,12 @@ public final class HandlerMonitor {
     private final Map<String, Long> unattachedSince = new HashMap<>();
     private List<Problem> reported = List.of();
 
-    public HandlerMonitor(Store<?> store, EngineConfig<?> config, FilterRollout filters) {
+    public HandlerMonitor(Store<?> store, EngineConfig<?> config, FilterRollout filters, OutdatedRoutes routes) {
         this.store = store;
         this.filters = filters;
         this.leaseLength = config.settings().leaseLength();
         this.validity = leaseLength.plus(config.settings().reconcileInterval());
-        this.unrouted = new UnroutedEventMonitor(store);
+        this.unrouted = new UnroutedEventMonitor(store, routes);
         for (Handler handler : config.handlers().handlers()) {
             ChildSpec<?> child = config.children().stream()
                     .filter(one -> one.name().equals(handler.name()))

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cluster;
 
+import dev.fanout.internal.append.OutdatedRoutes;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.AddedRoutes;
+import dev.fanout.spi.internal.AddedRoutes.Route;
+import dev.fanout.spi.internal.Inclusions;
 import dev.fanout.spi.internal.LogProbes;
 import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.ProblemKind;
@@ -14,12 +18,16 @@ import java.time.temporal.ChronoUnit;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
 /**
  * Reports events that a handler takes, but that were appended only to other streams. It checks the log, because a process that only
- * appends is not registered. It queries only when another stream of a handler's entity types has grown. Not thread-safe.
+ * appends is not registered. It queries only when another stream of a handler's entity types has grown.
+ *
+ * <p>It does the same for the routes that this process has added. Older routes are not checked, because an append that names its
+ * streams looks the same. Not thread-safe.
  */
 final class UnroutedEventMonitor {
 
@@ -29,9 +37,12 @@ final class UnroutedEventMonitor {
     private final Store<?> store;
     private final Map<Handler, Set<String>> eventTypes = new LinkedHashMap<>();
     private final Map<StreamPartition, Long> checked = new HashMap<>();
+    private final OutdatedRoutes routes;
+    private List<Route> added = List.of();
     private Instant since = Instant.EPOCH;
 
-    UnroutedEventMonitor(Store<?> store) {
+    UnroutedEventMonitor(Store<?> store, OutdatedRoutes routes) {
+        this.routes = routes;
         this.store = store;
     }
 
@@ -40,7 +51,8 @@ final class UnroutedEventMonitor {
     }
 
     void starting() {
-        if (!eventTypes.isEmpty()) {
+        added = store.extension(AddedRoutes.class).map(AddedRoutes::addedRoutes).orElse(List.of());
+        if (!eventTypes.isEmpty() || !added.isEmpty()) {
             checked.putAll(store.leases().survey().heads());
             store.extension(ParkedSelections.class).ifPresent(clock -> since = clock.now());
         }
@@ -52,15 +64,36 @@ final class UnroutedEventMonitor {
             long to = Math.min(head, from + BATCH_SIZE);
             if (from < to) {
                 eventTypes.forEach((handler, types) -> check(handler, types, survey.layout(), partition, from, to));
+                added.forEach(route -> check(route, survey.layout(), partition, from, to));
             }
             checked.put(partition, to);
         });
+    }
+
+    private void check(Route route, Layout layout, StreamPartition partition, long from, long to) {
+        String type = route.entityType();
+        Layout.Stream own = layout.stream(route.stream()).orElse(null);
+        if (own != null
+                && own.no() != partition.stream()
+                && routes.expectsAllStreams(type)
+                && layout.attachments().stream().anyMatch(child -> child.stream() == own.no())
+                && layout.stream(partition.stream())
+                        .filter(other -> other.entityTypes().contains(type))
+                        .isPresent()
+                && store.extension(LogProbes.class)
+                        .filter(probes ->
+                                probes.hasUnroutedEntities(partition, from, to, Set.of(type), own.no(), since))
+                        .isPresent()
+                && !Inclusions.roots(own.no(), Inclusions.sources(store)).contains(partition.stream())) {
+            store.distances().report(OutdatedRoutes.problem(own.name(), type), ProblemKind.UNTIL_RESOLVED);
+        }
     }
 
     private void check(
             Handler handler, Set<String> types, Layout layout, StreamPartition partition, long from, long to) {
         String name = handler.name();
         Layout.Stream own = layout.attachment(name)
+                .filter(child -> !Inclusions.isAwaiting(child))
                 .flatMap(child -> layout.stream(child.stream()))
                 .orElse(null);
         Layout.Stream other = layout.stream(partition.stream()).orElse(null);

@@ -6,6 +6,7 @@ import dev.fanout.FanoutException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.StreamSpec;
 import dev.fanout.internal.append.AppendRoutingTable;
+import dev.fanout.internal.append.OutdatedRoutes;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.topology.EngineConfig;
@@ -42,6 +43,7 @@ final class LayoutCache<T> {
     private final Store<T> store;
     private final EngineConfig<T> engineConfig;
     private final Platform platform;
+    private final OutdatedRoutes outdatedRoutes;
 
     private volatile @Nullable CachedLayout cached;
     private volatile @Nullable AppendRoutingTable routingTable;
@@ -59,6 +61,7 @@ final class LayoutCache<T> {
         this.store = store;
         this.engineConfig = engineConfig;
         this.platform = store.platform();
+        this.outdatedRoutes = new OutdatedRoutes(store, engineConfig.handlers().followedTypes());
     }
 
     /** Stores the layout that opening the store returned. */
@@ -128,6 +131,16 @@ final class LayoutCache<T> {
      * renumbered.
      */
     AppendRoutingTable routingTable(T tx, @Nullable LocalNode<T> node, List<Append> batch) {
+        AppendRoutingTable table = currentRoutes(tx, node, batch);
+        outdatedRoutes.check(batch, table);
+        return table;
+    }
+
+    OutdatedRoutes outdatedRoutes() {
+        return outdatedRoutes;
+    }
+
+    private AppendRoutingTable currentRoutes(T tx, @Nullable LocalNode<T> node, List<Append> batch) {
         AppendRoutingTable last = routingTable;
         if (last == null) {
             return checkedRoutes(readLayout(tx));

@@ -22,6 +22,7 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.Upstream;
+import dev.fanout.spi.internal.Inclusions;
 import dev.fanout.spi.internal.OrderedHistory;
 import dev.fanout.spi.internal.Timers;
 import dev.fanout.spi.internal.engine.ManagedStore;
@@ -54,6 +55,10 @@ public record RebuildPlanner<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
         check(spec, form, how.contains(Option.FORCE));
         // MUST NOT use the cached layout: another process may have reattached the child differently.
         Layout layout = store.leases().survey().layout();
+        if (form != Form.IN_PLACE
+                && layout.attachment(child).filter(Inclusions::isAwaiting).isPresent()) {
+            throw refused(spec, "it still waits for its history; try again when it has received that");
+        }
         boolean empties = form == Form.IN_PLACE
                 && ProjectionCapabilities.implementsReset(serving(spec, layout), spec.transactional() == null ? 0 : 1);
         if (form == Form.IN_PLACE && !effects && !empties) {

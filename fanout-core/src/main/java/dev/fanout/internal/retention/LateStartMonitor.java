@@ -8,6 +8,7 @@ import dev.fanout.internal.topology.EventsBeforeAttachment;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.Inclusions;
 import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.HashMap;
@@ -48,7 +49,10 @@ public final class LateStartMonitor {
         Set<String> late = new HashSet<>();
         for (ChildSpec<?> child : declared) {
             Attachment attachment = layout.attachment(child.name()).orElse(null);
-            if (attachment == null || !child.isFromBeginning() || !isProjection(attachment)) {
+            if (attachment == null
+                    || !child.isFromBeginning()
+                    || Inclusions.isAwaiting(attachment)
+                    || !isProjection(attachment)) {
                 continue;
             }
             Boolean cached = lateByEpoch.get(attachment.epoch());

@@ -26,8 +26,10 @@ public final class IncompleteRebuilds {
         Problem problem = ProblemKind.REBUILD_INCOMPLETE.problem(
                 subject(rebuild.child(), rebuild.generation()),
                 "the rebuilt store may lack data: " + reason,
-                "Append the entities' current state, for example with importBaseline, and rebuild " + rebuild.child()
-                        + " again. Use a new event type, which handlers with side effects ignore."
+                "If the events went to other streams, declare the child's stream with including(..) those"
+                        + " (fanout.streams.NAME.including in Spring). If they were pruned, append the entities' current"
+                        + " state, for example with importBaseline, under a new event type, which handlers with side"
+                        + " effects ignore. Then rebuild " + rebuild.child() + " again."
                         + " If the child needs none of the missing events, as when you published them to another stream on"
                         + " purpose, call fanout.resolve(kind, subject).");
         store.distances().report(problem, ProblemKind.UNTIL_RESOLVED);

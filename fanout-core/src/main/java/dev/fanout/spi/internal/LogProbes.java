@@ -24,4 +24,8 @@ public interface LogProbes {
      * @param since events that were appended earlier do not count
      */
     boolean hasUnrouted(StreamPartition partition, long from, long to, Set<String> types, int stream, Instant since);
+
+    /** Like {@link #hasUnrouted}, but selects the events by their entity type. */
+    boolean hasUnroutedEntities(
+            StreamPartition partition, long from, long to, Set<String> entityTypes, int stream, Instant since);
 }

@@ -104,6 +104,10 @@ public enum ProblemKind {
             Properties such as `fanout.streams.orders.history` have no effect, because that stream has no entity type,
             child or record. The starter names a default stream after its entity type, such as `order`.
             Remedy: Use the name that the problem suggests, or set the stream's `entities`."""),
+    HISTORY_EXPIRES(Rule.ADVICE, """
+            A `@FanoutHandler` has `@OnReset`, but its default stream keeps only a window of the history, so a rebuild
+            is refused. The subject is the handler.
+            Remedy: Set the `history` property that the problem names to `all`, or to the window that you intend."""),
     HIBERNATE_CACHE(Rule.ADVICE, """
             A [loader](document-loaders.md#spring-boot) reads Hibernate's second-level cache, so its documents can be
             stale.
@@ -146,6 +150,10 @@ public enum ProblemKind {
     REBUILDING(Rule.RUNTIME_WARNING, """
             The store is incomplete until its rebuild ends.
             Remedy: Wait with `fanout rebuild --follow CHILD`."""),
+    BACKFILL_WAITING(Rule.RUNTIME_WARNING, """
+            A `fromHistory()` child receives nothing yet, or a stream does not yet get the events that it
+            [includes](../recipes/add-a-read-model.md#during-the-deploy).
+            Remedy: Finish the rollout, so that no node of release 0.9 or earlier is left. Let running rebuilds end."""),
     REBUILD_FAILING(Rule.VARIES, """
             A rebuild fails and retries. It is an error if the reset or backfill is stuck.
             Remedy: Fix the cause, give up the event that it names, or run `fanout rebuild --cancel CHILD`. A
@@ -157,10 +165,9 @@ public enum ProblemKind {
             again."""),
     REBUILD_INCOMPLETE(Rule.RUNTIME_WARNING, """
             A rebuilt store may lack [pruned data](history.md#rebuild-after-latest), or
-            [events from before its stream](history.md#events-from-before-a-stream). The subject is `CHILD`, or
-            `CHILD@N` for a later generation.
-            Remedy: Append the entities' current state and rebuild again, or call `fanout.resolve(kind, subject)`
-            if the child needs none of it."""),
+            events that went to other streams. The subject is `CHILD`, or `CHILD@N` for a later generation.
+            Remedy: [Include those streams](../recipes/add-a-read-model.md), or append the current state of pruned
+            entities. Then rebuild again. If the child needs none of it, call `fanout.resolve(kind, subject)`."""),
     REPLAY_APPENDED(Rule.ADVICE, """
             A child appended or published an event for a [replayed](rebuild.md#side-effects) one. Other children
             receive it as new, and may repeat emails or payments. The warning does not expire.
@@ -374,10 +381,10 @@ public enum ProblemKind {
             A running process declares a `@FanoutHandler` that was detached or renamed.
             Remedy: Call `children().attach(name)` in that process, or rename or remove the handler."""),
     EVENTS_NOT_ROUTED(Rule.ADVICE_AS_ERROR, """
-            A `@FanoutHandler` has missed events that went [only to other
+            A `@FanoutHandler` or a stream has missed events that went [only to other
             streams](changing-streams.md#add-or-remove-an-entity-type).
-            Remedy: Upgrade the publisher, or declare the handler's stream in it. If you intend this, set the handler's
-            `stream`. Then run `fanout resolve`."""),
+            Remedy: Declare the stream in the publisher, or let it include the others. If you intend this, set the
+            handler's `stream`, or append with `publish(..)`. Then run `fanout resolve`."""),
     ITEMS_UNHANDLED(Rule.ERROR_BUT_HEALTHY, """
             In the last day, items became dead because no running release handles their types.
             Remedy: Deploy the handler and requeue, unless you removed it on purpose. Then run `fanout resolve`."""),

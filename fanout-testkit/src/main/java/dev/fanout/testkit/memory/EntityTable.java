@@ -25,6 +25,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -237,7 +238,7 @@ final class EntityTable {
     }
 
     /** Reads a page of events for {@code History.read}. */
-    Page page(List<Long> entities, long after, int stream, int limit, long bytes, Codec codec) {
+    Page page(List<Long> entities, long after, Predicate<EventRow> inStream, int limit, long bytes, Codec codec) {
         List<EventRow> all = new ArrayList<>();
         for (long no : entities) {
             long from = no == entities.get(0) ? after : 0;
@@ -252,7 +253,7 @@ final class EntityTable {
                 break;
             }
             scanned++;
-            if (event.streams().contains(stream)) {
+            if (inStream.test(event)) {
                 records.add(new LogRecord(0, Instant.EPOCH, event.entityNo(), event.size(), event.event(codec)));
             }
         }

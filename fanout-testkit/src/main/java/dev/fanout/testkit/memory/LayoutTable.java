@@ -17,6 +17,7 @@ import dev.fanout.spi.Layout.Stream;
 import dev.fanout.spi.Limits;
 import dev.fanout.spi.internal.DeclaredDelays;
 import dev.fanout.spi.internal.DeclaredDelays.StoredDelay;
+import dev.fanout.spi.internal.Inclusions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -228,7 +229,9 @@ final class LayoutTable {
                 child.name(),
                 child.kind(),
                 stream.no(),
-                child.epoch(),
+                before == null
+                        ? child.epoch()
+                        : Inclusions.epochAfter(before.attachment().epoch(), child),
                 false,
                 child.delay(),
                 target(child),

@@ -99,6 +99,7 @@ final class MemoryAttachments implements Attachments, DeclaredDelays, FilterHist
             boolean wasDetached = database.layout.child(child.name()).isPresent();
             Optional<Attachment> attachment = database.layout.attach(child);
             database.layout.reserveFormerName(child);
+            MemoryInclusions.rules(database).check();
             attachment.ifPresent(added -> begin(added, child.fromBeginning()));
             attachment.filter(added -> wasDetached).ifPresent(this::revokeLeases);
             attachment.ifPresent(added -> database.wakes.changed());
@@ -269,6 +270,7 @@ final class MemoryAttachments implements Attachments, DeclaredDelays, FilterHist
     }
 
     private Deletion delete(Layout.Stream stream, int limit) {
+        MemoryInclusions.rules(database).checkDeletion(stream.no());
         List<Attachment> dependents = database.layout.layout().attachments().stream()
                 .filter(child -> child.stream() == stream.no() || child.target().equals(OptionalInt.of(stream.no())))
                 .toList();
@@ -283,6 +285,7 @@ final class MemoryAttachments implements Attachments, DeclaredDelays, FilterHist
         if (awaited > 0) {
             return new Deletion.Awaited(Math.min(awaited, 1000));
         }
+        database.inclusions.remove(stream.no());
         if (!dependents.isEmpty()) {
             dependents.forEach(child -> detach(child.child()));
             return new Deletion.Going(0);

@@ -65,7 +65,7 @@ final class MemoryAuditRecords implements AuditRecords {
             long gate = database.cursors.gate(scope.attachment(), row.no()).orElse(0);
             Optional<EventRow> newest =
                     database.entities.event(entity, row.version()).filter(event -> withEvent);
-            boolean routed = newest.filter(event -> event.streams().contains(scope.stream()))
+            boolean routed = newest.filter(event -> database.inclusions.has(scope.stream(), event))
                     .isPresent();
             boolean parked = withEvent
                     && database.layout.layout().attachments().stream()
@@ -77,7 +77,7 @@ final class MemoryAuditRecords implements AuditRecords {
                     .orElse(null);
             boolean expired = withEvent
                     && gate == 0
-                    && database.rebuilds.pruned().containsKey(scope.stream())
+                    && database.inclusions.spread(database.rebuilds.pruned()).containsKey(scope.stream())
                     && database.entities.event(entity, 1).isEmpty();
             return new EntityState(
                     row.no(),

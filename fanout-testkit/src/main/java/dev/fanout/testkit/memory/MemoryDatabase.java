@@ -49,6 +49,7 @@ public final class MemoryDatabase {
     final OutboxTable outbox;
     final LogTable log = new LogTable(undoLog);
     final LayoutTable layout = new LayoutTable(undoLog);
+    final InclusionTable inclusions = new InclusionTable(undoLog);
     final CursorTable cursors = new CursorTable(undoLog);
     final LeaseTable leases = new LeaseTable(undoLog);
     final PredecessorTable predecessors = new PredecessorTable(undoLog, cursors, layout, log, leases);

@@ -16,6 +16,7 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Stream;
 import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.Inclusions;
 import dev.fanout.spi.internal.ProblemKind;
 import dev.fanout.testkit.memory.LogTable.LogRow;
 import dev.fanout.testkit.memory.RebuildTable.RebuildRow;
@@ -191,9 +192,11 @@ final class MemoryDistances implements Distances {
     }
 
     private OfHistory ofHistory(Attachment attachment, StreamPartition at, Optional<RebuildRow> backfilling) {
+        boolean lacksHistory = Inclusions.isAwaiting(attachment)
+                || (Inclusions.isBackfilled(attachment) && database.rebuilds.isRebuilding(attachment.no()));
         long parked = database.parked.count(attachment, at.partition(), Aside.OF_HISTORY, Long.MAX_VALUE);
         return new OfHistory(
-                backfilling.map(rebuildRow -> backfillRemaining(rebuildRow, at)).orElse(0L),
+                backfilling.map(rebuildRow -> backfillRemaining(rebuildRow, at)).orElse(lacksHistory ? 1L : 0L),
                 backfilling
                         .map(rebuildRow ->
                                 backfilled(rebuildRow, at.partition()).examined())

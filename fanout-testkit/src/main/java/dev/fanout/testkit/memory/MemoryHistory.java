@@ -18,6 +18,7 @@ import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.Upstream;
+import dev.fanout.spi.internal.Inclusions;
 import dev.fanout.spi.internal.IncompleteRebuilds;
 import dev.fanout.spi.internal.OrderedHistory;
 import dev.fanout.testkit.memory.RebuildTable.RebuildRow;
@@ -56,6 +57,13 @@ final class MemoryHistory extends MemoryHistoryPolicies implements History {
     /** Starts a rebuild in the caller's transaction. */
     boolean start(Order order) {
         Attachment child = requireActive(order.child());
+        if (order.form() != Form.DRILL
+                && Inclusions.isBackfilled(child)
+                && running(order.child())
+                        .filter(run -> run.rebuild().form() == Form.IN_PLACE)
+                        .isPresent()) {
+            cancelRebuild(order.child()); // an automatic backfill yields
+        }
         Optional<RebuildRow> running = running(order.child());
         if (running.isPresent()) {
             checkSame(order, running.get());
@@ -63,12 +71,16 @@ final class MemoryHistory extends MemoryHistoryPolicies implements History {
         }
         rebuildCursors.checkSealedPartitions(child);
         Upstream.checkRebuildable(child, database.layout.children());
+        if (Inclusions.isAwaiting(child)) {
+            MemoryInclusions.skipToBoundary(database, child);
+        }
         Attachment backfilled = order.form() != Form.IN_PLACE
                 ? database.layout.addGeneration(child, 1 + maxGeneration(child), order.epoch())
                 : database.layout.renew(child, order.epoch());
         partitions(child)
                 .forEach(at ->
                         database.cursors.attach(backfilled, at.partition(), rebuildCursors.startPosition(child, at)));
+        MemoryInclusions.checkIncluded(database, backfilled);
         if (order.form() == Form.IN_PLACE) {
             revokeLeases(child);
             rebuildCursors.inheritGates(child, backfilled, partitions(child), order.effects());
@@ -432,8 +444,8 @@ final class MemoryHistory extends MemoryHistoryPolicies implements History {
 
     @Override
     public Page read(List<Long> entities, long after, int stream, int limit, long bytes) {
-        return nodeConnection.read(
-                () -> database.entities.page(entities, after, stream, limit, bytes, storeConfig.codec()));
+        return nodeConnection.read(() -> database.entities.page(
+                entities, after, event -> database.inclusions.has(stream, event), limit, bytes, storeConfig.codec()));
     }
 
     @Override
@@ -447,8 +459,9 @@ final class MemoryHistory extends MemoryHistoryPolicies implements History {
         return nodeConnection.read(() -> {
             List<EventRow> events = List.copyOf(database.entities.history(entity));
             Map<Integer, Long> versions = new HashMap<>();
-            events.forEach(
-                    event -> event.streams().forEach(stream -> versions.merge(stream, event.version(), Math::max)));
+            events.forEach(event -> database.inclusions
+                    .streamsOf(event)
+                    .forEach(stream -> versions.merge(stream, event.version(), Math::max)));
             return versions.isEmpty()
                     ? Optional.empty()
                     : Optional.of(new Routed(events.get(0).entityNo(), versions));
@@ -462,7 +475,8 @@ final class MemoryHistory extends MemoryHistoryPolicies implements History {
 
     @Override
     public Map<Long, Long> unpublished(int stream) {
-        return nodeConnection.read(() -> EventRow.lowest(database.outbox.events(stream)));
+        return nodeConnection.read(
+                () -> EventRow.lowest(database.outbox.events(stream, database.inclusions.of(stream))));
     }
 
     @Override
@@ -496,6 +510,6 @@ final class MemoryHistory extends MemoryHistoryPolicies implements History {
 
     @Override
     public Map<Integer, Instant> pruned() {
-        return nodeConnection.read(database.rebuilds::pruned);
+        return nodeConnection.read(() -> database.inclusions.spread(database.rebuilds.pruned()));
     }
 }

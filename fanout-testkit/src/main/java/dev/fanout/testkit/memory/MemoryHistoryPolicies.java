@@ -8,6 +8,7 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.internal.HistoryPolicies;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -43,38 +44,71 @@ class MemoryHistoryPolicies implements HistoryPolicies {
 
     @Override
     public Map<Integer, Instant> compacted() {
-        return connection.read(tables.rebuilds::compacted);
+        return connection.read(() -> tables.inclusions.spread(tables.rebuilds.compacted()));
     }
 
     @Override
-    public List<Unrouted> unrouted(int stream) {
+    public List<Example> unrouted(int stream, Map<String, Long> joinedFrom) {
         return connection.read(() -> {
             Layout layout = tables.layout.layout();
-            Set<String> awaited = new HashSet<>(
-                    layout.stream(stream).map(Layout.Stream::entityTypes).orElse(Set.of()));
-            List<EventRow> events = tables.entities.inserted(0, Integer.MAX_VALUE);
-            long stateBefore = HistoryPolicy.latest()
-                            .equals(tables.layout.historyPolicies().get(stream))
-                    ? Long.MAX_VALUE
-                    : EventRow.last(events.stream()
-                            .filter(event -> event.entity().type().equals(BASELINE_TYPE))
-                            .toList());
-            Map<List<String>, Unrouted> found = new LinkedHashMap<>();
-            for (EventRow event : events) {
+            Set<String> awaited = new HashSet<>();
+            tables.inclusions.roots(stream).stream()
+                    .flatMap(root -> layout.stream(root).stream())
+                    .forEach(root -> awaited.addAll(root.entityTypes()));
+            boolean latest = HistoryPolicy.latest()
+                    .equals(tables.layout.historyPolicies().get(stream));
+            long imported = EventRow.last(progressOfImports());
+            List<EventRow> found = new ArrayList<>();
+            for (EventRow event : tables.entities.inserted(0, Integer.MAX_VALUE)) {
                 EntityRef entity = event.entity();
-                if (event.streams().contains(stream)) {
+                long stateBefore = joinedFrom.entrySet().stream()
+                        .filter(joined -> !joined.getKey().equals(entity.type()))
+                        .mapToLong(Map.Entry::getValue)
+                        .reduce(imported, Math::min);
+                if (tables.inclusions.has(stream, event)) {
                     awaited.remove(entity.type());
                 } else if (awaited.contains(entity.type())
                         && mayBeRoutedByType(event, layout)
                         && !tables.entities.row(entity).orElseThrow().deleted()
                         && tables.entities.history(entity).stream()
-                                .noneMatch(later -> later.streams().contains(stream) && later.seq() < stateBefore)) {
-                    found.putIfAbsent(
-                            List.of(entity.type(), event.facts().type()), new Unrouted(entity, event.version()));
+                                .noneMatch(later -> tables.inclusions.has(stream, later)
+                                        && (latest || later.seq() < stateBefore))) {
+                    found.add(event);
                 }
             }
-            return List.copyOf(found.values());
+            return examples(found);
         });
+    }
+
+    @Override
+    public List<Example> beforeImports(int stream) {
+        return connection.read(() -> {
+            List<EventRow> progress = progressOfImports();
+            return examples(tables.entities.inserted(0, Integer.MAX_VALUE).stream()
+                    .filter(event -> event.seq() < EventRow.last(progress) && tables.inclusions.has(stream, event))
+                    .filter(event -> progress.stream().noneMatch(step -> isImported(event, step)))
+                    .toList());
+        });
+    }
+
+    /** An import's progress follows its rows, and its header counts them. */
+    private boolean isImported(EventRow event, EventRow step) {
+        return event.seq() >= step.seq() - Long.parseLong(step.facts().headers().getOrDefault("done", "0"))
+                && event.seq() <= EventRow.last(List.copyOf(tables.entities.history(step.entity())));
+    }
+
+    private List<EventRow> progressOfImports() {
+        return tables.entities.inserted(0, Integer.MAX_VALUE).stream()
+                .filter(event -> event.entity().type().equals(BASELINE_TYPE))
+                .toList();
+    }
+
+    private static List<Example> examples(List<EventRow> events) {
+        Map<List<String>, Example> first = new LinkedHashMap<>();
+        events.forEach(event -> first.putIfAbsent(
+                List.of(event.entity().type(), event.facts().type()),
+                new Example(event.entity(), event.version(), event.seq())));
+        return List.copyOf(first.values());
     }
 
     private static boolean mayBeRoutedByType(EventRow event, Layout layout) {
@@ -103,7 +137,7 @@ class MemoryHistoryPolicies implements HistoryPolicies {
 
     private Optional<Gap> gap(int stream, long entity) {
         List<EventRow> inStream = tables.entities.history(entity).stream()
-                .filter(event -> event.streams().contains(stream))
+                .filter(event -> tables.inclusions.has(stream, event))
                 .toList();
         long end = inStream.isEmpty() ? 1 : inStream.get(inStream.size() - 1).version();
         while (tables.entities.event(entity, end - 1).isPresent()) {

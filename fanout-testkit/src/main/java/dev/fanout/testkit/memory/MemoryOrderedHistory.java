@@ -33,7 +33,8 @@ record MemoryOrderedHistory(MemoryDatabase database, NodeConnection nodeConnecti
             return new Keys(
                     events.stream().mapToLong(EventRow::seq).toArray(),
                     events.stream()
-                            .mapToLong(event -> event.streams().contains(stream) ? event.entityNo() : -event.entityNo())
+                            .mapToLong(event ->
+                                    database.inclusions.has(stream, event) ? event.entityNo() : -event.entityNo())
                             .toArray());
         });
     }
@@ -56,7 +57,7 @@ record MemoryOrderedHistory(MemoryDatabase database, NodeConnection nodeConnecti
         return nodeConnection.read(() -> {
             List<EventRow> events = sequences.stream()
                     .flatMap(seq -> database.entities.withSeq(seq).stream())
-                    .filter(event -> event.streams().contains(stream))
+                    .filter(event -> database.inclusions.has(stream, event))
                     .toList();
             List<LogRecord> records = new ArrayList<>();
             long remaining = bytes;

@@ -10,6 +10,7 @@ import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Outbox;
 import dev.fanout.spi.StreamPartition;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +22,9 @@ final class MemoryOutbox implements Outbox {
     private final NodeConnection nodeConnection;
     private final StoreConfig storeConfig;
     private final MemoryWakes self;
+
+    /** As in PostgreSQL, a relay reads the inclusions once per lease. */
+    private final Map<Integer, Map.Entry<Lease, Map<Integer, InclusionTable.Row>>> inclusionsByLane = new HashMap<>();
 
     MemoryOutbox(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig, MemoryWakes self) {
         this.database = database;
@@ -77,11 +81,13 @@ final class MemoryOutbox implements Outbox {
         List<Placed> placed = new ArrayList<>();
         long bytes = request.withEvents() ? request.bytes() : -1;
         for (OutboxTable.OutboxRow outboxRow : rows.subList(0, Math.min(request.limit(), rows.size()))) {
-            StreamPartition to = destination(outboxRow);
-            LogRecord record = publish(outboxRow, to);
-            bytes = bytes < record.size() ? -1 : bytes - record.size();
-            placed.add(new Placed(
-                    outboxRow.id(), to, record.position(), bytes < 0 ? Optional.empty() : Optional.of(record)));
+            database.outbox.remove(outboxRow);
+            for (StreamPartition to : destinations(request, outboxRow)) {
+                LogRecord record = publish(outboxRow, to);
+                bytes = bytes < record.size() ? -1 : bytes - record.size();
+                placed.add(new Placed(
+                        outboxRow.id(), to, record.position(), bytes < 0 ? Optional.empty() : Optional.of(record)));
+            }
         }
         return placed;
     }
@@ -90,6 +96,25 @@ final class MemoryOutbox implements Outbox {
         return request.full()
                 ? database.outbox.rows(request.lane())
                 : database.outbox.rows(request.lane(), request.frontier());
+    }
+
+    private List<StreamPartition> destinations(Request request, OutboxTable.OutboxRow outboxRow) {
+        List<StreamPartition> all = new ArrayList<>(List.of(destination(outboxRow)));
+        inclusionsByLane
+                .compute(
+                        request.lane(),
+                        (lane, known) -> known != null && known.getKey().equals(request.lease())
+                                ? known
+                                : Map.entry(request.lease(), database.inclusions.all()))
+                .getValue()
+                .forEach((no, inclusion) -> {
+                    if (inclusion.copies(no, outboxRow) && database.inclusions.has(no, outboxRow.event())) {
+                        Layout.Stream stream = database.layout.stream(no).orElseThrow();
+                        all.add(new StreamPartition(
+                                no, stream.partition(outboxRow.event().entity(), stream.currentSet())));
+                    }
+                });
+        return all;
     }
 
     /** Routes again in a repartitioned stream, because the appender may have used an outdated layout. */
@@ -102,8 +127,7 @@ final class MemoryOutbox implements Outbox {
     }
 
     private LogRecord publish(OutboxTable.OutboxRow outboxRow, StreamPartition to) {
-        database.outbox.remove(outboxRow);
-        boolean numbered = database.layout.isByTenant(outboxRow.to().stream());
+        boolean numbered = database.layout.isByTenant(to.stream());
         return database.log
                 .add(to, outboxRow.event(), database.clock.instant(), numbered)
                 .record(storeConfig.codec());

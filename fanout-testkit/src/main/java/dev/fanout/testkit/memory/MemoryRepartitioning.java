@@ -8,6 +8,7 @@ import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases;
 import dev.fanout.spi.Repartitioning;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.InclusionRules;
 import java.util.Set;
 import java.util.function.LongToIntFunction;
 import java.util.stream.IntStream;
@@ -34,6 +35,7 @@ final class MemoryRepartitioning implements Repartitioning {
             Layout layout = database.layout.layout();
             new Layout(layout.streams(), layout.attachments(), database.rebuilds.running(), layout.barriers())
                     .checkMayRepartition(stream, partitions);
+            InclusionRules.checkMayRepartition(layout, stream);
             database.layout.addSet(stream, partitions);
             layout.attachments().stream()
                     .filter(child -> child.stream() == stream.no())

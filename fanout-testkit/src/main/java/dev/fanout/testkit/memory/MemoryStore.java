@@ -26,6 +26,7 @@ import dev.fanout.spi.Store;
 import dev.fanout.spi.Tenants;
 import dev.fanout.spi.Wakes;
 import dev.fanout.spi.internal.AcceptedLosses;
+import dev.fanout.spi.internal.AddedRoutes;
 import dev.fanout.spi.internal.AuditRecords;
 import dev.fanout.spi.internal.BoundedUnparking;
 import dev.fanout.spi.internal.CrashNotes;
@@ -37,6 +38,7 @@ import dev.fanout.spi.internal.FailureFacts;
 import dev.fanout.spi.internal.FilterHistories;
 import dev.fanout.spi.internal.GateCommits;
 import dev.fanout.spi.internal.HistoryPolicies;
+import dev.fanout.spi.internal.Inclusions;
 import dev.fanout.spi.internal.InstanceProbes;
 import dev.fanout.spi.internal.ItemRetries;
 import dev.fanout.spi.internal.LogHeads;
@@ -52,6 +54,7 @@ import dev.fanout.spi.internal.SharedPolls;
 import dev.fanout.spi.internal.Timers;
 import dev.fanout.testkit.internal.DocumentChangeRows;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -85,7 +88,9 @@ public final class MemoryStore implements Store<MemoryTransaction> {
     private final MemoryHistory history;
     private final MemoryLeases leases;
     private final MemoryRepartitioning repartitioning;
+    private final MemoryInclusions inclusions;
     private final Extensions extensions;
+    private volatile List<AddedRoutes.Route> addedRoutes = List.of();
     private final AtomicBoolean taken = new AtomicBoolean();
 
     private MemoryStore(MemoryDatabase database, Platform platform, boolean ownsPlatform) {
@@ -110,7 +115,10 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         this.attachments = new MemoryAttachments(database, nodeConnection, history);
         this.repartitioning = new MemoryRepartitioning(database, nodeConnection);
         this.leases = new MemoryLeases(database, nodeConnection, wakes, storeConfig, platform);
+        this.inclusions = new MemoryInclusions(database, nodeConnection, history);
         this.extensions = storeConfig.extensions();
+        extensions.register(Inclusions.class, inclusions);
+        extensions.register(AddedRoutes.class, () -> addedRoutes);
         extensions.register(AuditRecords.class, new MemoryAuditRecords(database, nodeConnection, storeConfig));
         extensions.register(BoundedUnparking.class, queues.blocks());
         extensions.register(DeclaredDelays.class, attachments);
@@ -216,6 +224,8 @@ public final class MemoryStore implements Store<MemoryTransaction> {
                 attachments.begin(attachment, fromBeginning(attachment, declaration));
             }
             revokeLaneLeases(before, database.layout.layout());
+            inclusions.include(declaration.streams());
+            addedRoutes = AddedRoutes.of(declaration.streams(), before);
             return database.layout.layout();
         });
         storeConfig.with(declaration.codec(), declaration.settings());

@@ -74,11 +74,11 @@ final class OutboxTable {
         return lanes.values().stream().flatMap(rows -> rows.values().stream()).map(OutboxRow::event);
     }
 
-    /** Returns the unpublished events of a stream. */
-    Stream<EventRow> events(int stream) {
+    /** Returns the unpublished events of a stream, including those that the relay will copy into it. */
+    Stream<EventRow> events(int stream, InclusionTable.Row inclusion) {
         return lanes.values().stream()
                 .flatMap(rows -> rows.values().stream())
-                .filter(outboxRow -> outboxRow.to().stream() == stream)
+                .filter(outboxRow -> outboxRow.to().stream() == stream || inclusion.copies(stream, outboxRow))
                 .map(OutboxRow::event);
     }
 

@@ -39,6 +39,11 @@ final class PolicyPruning {
         this.cutoff = rule.before().filter(now::isAfter).orElse(now);
         this.layout = database.layout.layout();
         rule.route().forEach(this::addChildren);
+        database.inclusions.sources().forEach((stream, sources) -> {
+            if (!Collections.disjoint(sources, rule.route())) {
+                addChildren(stream);
+            }
+        });
         database.outbox.events().forEach(event -> inTransit.add(event.seq()));
         layout.streams().forEach(stream -> addRecords(stream, now.minus(stream.retention())));
         this.needed = database.needed().map(EventRow::seq).collect(Collectors.toSet());

@@ -20,7 +20,9 @@ import dev.fanout.spi.Repartitioning;
 import dev.fanout.spi.Retention;
 import dev.fanout.spi.Tenants;
 import dev.fanout.spi.Wakes;
+import dev.fanout.spi.internal.AddedRoutes;
 import dev.fanout.spi.internal.FailureFacts;
+import dev.fanout.spi.internal.Inclusions;
 import dev.fanout.spi.internal.PendingChanges;
 import dev.fanout.spi.internal.SelectiveClaims;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -68,6 +70,10 @@ final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
     public <E> Optional<E> extension(Class<E> type) {
         if (type == PendingChanges.class && !connection.context().options().has(Use.DOCUMENT_CHANGES)) {
             // Retention's calls would consume random numbers, and so change the runs of pinned seeds.
+            return Optional.empty();
+        }
+        if (type == Inclusions.class || type == AddedRoutes.class) {
+            // They have a phase of their own, and their calls would likewise change the runs of pinned seeds.
             return Optional.empty();
         }
         if (type == FailureFacts.class) {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spi.internal.engine;
 
-/** Lets the documents module backfill a new child. Obtain it from {@link EngineAccess}. */
+import java.util.List;
+
+/** Lets other modules backfill a new child, and check its history. Obtain it from {@link EngineAccess}. */
 public interface ChildBackfills {
 
     /** Starts the epoch of a backfilled attachment, which distinguishes its rebuild from an operator's. */
@@ -15,4 +17,7 @@ public interface ChildBackfills {
      * @throws dev.fanout.StartRefusedException if the child cannot be rebuilt now
      */
     void backfill(int attachment);
+
+    /** Returns the streams whose history window will remove events that a rebuild of the child needs. */
+    List<String> expiringStreams(String child);
 }

@@ -199,6 +199,16 @@ public @interface FanoutProjection {
     boolean fromBeginning() default false;
 
     /**
+     * Whether a new projection first receives its stream's history, as replays. To join streams, set {@code
+     * fanout.streams.NAME.including}.
+     *
+     * @return true to receive the earlier events
+     * @see dev.fanout.ChildSpec#fromHistory()
+     * @since 0.10.0
+     */
+    boolean fromHistory() default false;
+
+    /**
      * Whether to compare the store's content continuously with the expected values. The properties {@code
      * fanout.audits.<name>.*} set the budget and the repair, and also turn the audit on or off. Without an {@link #auditBean()},
      * the bean must implement {@link dev.fanout.AuditedStore}, as the OpenSearch and Redis sinks do.

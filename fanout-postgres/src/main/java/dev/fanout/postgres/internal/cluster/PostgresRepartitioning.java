@@ -9,6 +9,7 @@ import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Repartitioning;
+import dev.fanout.spi.internal.InclusionRules;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -51,6 +52,7 @@ public final class PostgresRepartitioning implements Repartitioning {
                 return false;
             }
             layout.checkMayRepartition(stream, partitions);
+            InclusionRules.checkMayRepartition(layout, stream);
             checkNodes(connection, name);
             try (NamedStatement call = statements.prepare(
                     connection, "cluster/add-partition-set", "topology/raise-lanes", "topology/notify-released")) {

@@ -62,6 +62,23 @@ public final class PostgresLogProbes implements LogProbes {
     @Override
     public boolean hasUnrouted(
             StreamPartition partition, long from, long to, Set<String> types, int stream, Instant since) {
+        return hasUnrouted(partition, from, to, types, false, stream, since);
+    }
+
+    @Override
+    public boolean hasUnroutedEntities(
+            StreamPartition partition, long from, long to, Set<String> entityTypes, int stream, Instant since) {
+        return hasUnrouted(partition, from, to, entityTypes, true, stream, since);
+    }
+
+    private boolean hasUnrouted(
+            StreamPartition partition,
+            long from,
+            long to,
+            Set<String> types,
+            boolean ofEntities,
+            int stream,
+            Instant since) {
         return storeContext.connectionRunner().autocommit("checking the routes of events", connection -> {
             try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", "log/count-unrouted")) {
                 call.set("stream", partition.stream())
@@ -69,6 +86,7 @@ public final class PostgresLogProbes implements LogProbes {
                         .set("from_position", from)
                         .set("to_position", to)
                         .set("types", types.toArray(String[]::new))
+                        .set("of_entities", ofEntities)
                         .set("expected_stream", stream)
                         .set("since", since.toString());
                 return call.results().skip(1).number() > 0;

@@ -40,7 +40,12 @@ select p.child, p.stream_name, p.partition, p.due - p.position + p.unresolved,
                                  where k.attachment = p.attachment and k.partition = p.partition and k.step = p.step)
             else false end,
        (extract(epoch from r.ended_at) * 1000000)::bigint, r.cause, null,
-       p.parked_of_history, p.unfilled, p.examined,
+       p.parked_of_history,
+       -- a child that receives its history is not drained before the backfill has begun and ended (the epochs of Inclusions)
+       greatest(p.unfilled, (pg_catalog.starts_with(a.epoch, 'awaiting-')
+                             or pg_catalog.starts_with(a.epoch, 'backfill-history-')
+                                and exists (select from ${schema}.rebuild b
+                                             where b.child = a.child and b.attachment = a.no and b.state = 'FILLING'))::integer), p.examined,
        a.paused, h.nodes, h.heartbeats, h.lease_length
   from ${schema}.progress p
   join ${schema}.attachment a on a.no = p.attachment

@@ -9,10 +9,22 @@ import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
 import dev.fanout.postgres.MigrationMode;
 import dev.fanout.postgres.PostgresStore;
+import dev.fanout.spi.internal.engine.EngineAccess;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
+import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.core.env.Environment;
 import org.springframework.util.unit.DataSize;
 
 /** Applies the properties to the builders. When a builder rejects a value, the exception names the property. */
@@ -55,6 +67,45 @@ public final class PropertyMapping {
             StreamSpec spec = stream(name, stream);
             builder.stream(name, unused -> spec);
         });
+    }
+
+    /**
+     * Applies {@code fanout.streams.NAME.including}, which the released record of a stream's properties lacks.
+     *
+     * @param environment has the properties
+     * @param builder the builder of the engine
+     */
+    public static void applyInclusions(Environment environment, FanoutBuilder<?> builder) {
+        Map<String, ConfigurationPropertyName> keys = new TreeMap<>();
+        for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
+            if (source instanceof IterableConfigurationPropertySource names) {
+                names.stream()
+                        .filter(PropertyMapping::isIncluding)
+                        .forEach(name -> keys.put(name.getElement(2, Form.ORIGINAL), name.chop(4)));
+            }
+        }
+        EngineAccess.of(builder)
+                .beforeBuild((streams, stored) -> keys.forEach((stream, key) -> {
+                    String[] sources = Binder.get(environment)
+                            .bind(key, Bindable.of(String[].class))
+                            .orElse(new String[0]);
+                    String property = "streams." + stream + ".including";
+                    streams.put(
+                            stream,
+                            new Target<>(StreamSpec.named("unnamed"))
+                                    .set(
+                                            property,
+                                            stream,
+                                            (unnamed, name) -> streams.getOrDefault(name, StreamSpec.named(name)))
+                                    .set(property, List.of(sources), (spec, any) -> spec.including(sources))
+                                    .get());
+                }));
+    }
+
+    static boolean isIncluding(ConfigurationPropertyName name) {
+        return ConfigurationPropertyName.of("fanout.streams").isAncestorOf(name)
+                && name.getNumberOfElements() == (name.isLastElementIndexed() ? 5 : 4)
+                && name.getElement(3, Form.UNIFORM).equals("including");
     }
 
     /**

@@ -52,6 +52,7 @@ public record SinkProperties(
      * @param plainId Whether a document's _id is the entity's id alone.
      * @param existingIndex Whether the application creates the index.
      * @param onMappingChange What a change does that needs a rebuild: "report" or "rebuild".
+     * @param fromHistory Whether a new sink first receives the stream's history.
      * @param enabled Whether this process declares the sink.
      */
     public record OpenSearch(
@@ -62,6 +63,7 @@ public record SinkProperties(
             @DefaultValue("false") String plainId,
             @DefaultValue("false") String existingIndex,
             @DefaultValue("report") String onMappingChange,
+            @DefaultValue("false") String fromHistory,
             @DefaultValue("true") String enabled) {}
 
     /**
@@ -70,11 +72,13 @@ public record SinkProperties(
      * @param stream Stream or documents to publish.
      * @param topic Topic, in which {type} and {tenant} stand for those of the entity. By default the child's name.
      * @param source Value of the header ce_source.
+     * @param fromHistory Whether a new sink first receives the stream's history.
      * @param enabled Whether this process declares the sink.
      */
     public record Kafka(
             @Nullable String stream,
             @Nullable String topic,
             @DefaultValue("/fanout") String source,
+            @DefaultValue("false") String fromHistory,
             @DefaultValue("true") String enabled) {}
 }

@@ -68,6 +68,10 @@ record ChildAttributes(DeclaredBean bean, String subject, ChildSpec<Connection> 
         return value ? with(child.fromBeginning()) : this;
     }
 
+    ChildAttributes fromHistory(boolean value) {
+        return value ? with(child.fromHistory()) : this;
+    }
+
     ChildAttributes transactionPerEvent(boolean value) {
         return value ? with(child.transactionPerEvent()) : this;
     }

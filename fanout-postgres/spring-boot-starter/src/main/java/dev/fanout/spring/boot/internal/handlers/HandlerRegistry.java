@@ -59,6 +59,7 @@ public final class HandlerRegistry
     private final List<ConfiguredSink> sinks = new ArrayList<>();
     private final IgnoredTenants ignoredTenants = new IgnoredTenants(consumers);
     private @Nullable AuditDefinitions audits;
+    private @Nullable DefaultStreams defaultStreams;
     private boolean declared;
 
     /**
@@ -194,6 +195,7 @@ public final class HandlerRegistry
         }
         EngineAccess.of(builder).beforeBuild((streams, stored) -> {
             DefaultStreams defaults = new DefaultStreams(streams, stored);
+            defaultStreams = defaults;
             // Any other application may only read its event classes, whose streams belong to another service.
             boolean useDefaults = !handlers.isEmpty() || (defaults.hasOnlyOverrides(entities) && !receivesEvents());
             children.forEach((handler, child) -> declare(
@@ -296,6 +298,12 @@ public final class HandlerRegistry
     }
 
     private void checkStreams(Fanout<?> fanout) {
+        for (HandlerDefinition handler : handlers) {
+            if (handler.canReset() && defaultStreams != null) {
+                new ExpiringHistory(fanout, defaultStreams, handler.name())
+                        .check(factory.getBean(StatusWarnings.class));
+            }
+        }
         factory.getBean(FanoutProperties.class).streams().forEach((name, stream) -> {
             if (stream.entities().isEmpty() && subscribedStreams().noneMatch(name::equals)) {
                 UnusedStreams.check(name, fanout.inspect(), factory.getBean(StatusWarnings.class));

@@ -67,6 +67,7 @@ record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, Bean
                 .concurrency(annotation.concurrency())
                 .optional("filterFunction", annotation.filterFunction(), ChildSpec::filter)
                 .fromBeginning(annotation.fromBeginning())
+                .fromHistory(sourceOf("fromHistory", bean, annotation).fromHistory())
                 .timeout(sourceOf("timeout", bean, annotation).timeout())
                 .transactionPerEvent(perEvent)
                 .strictOrder(sourceOf("strictOrder", bean, annotation).strictOrder())

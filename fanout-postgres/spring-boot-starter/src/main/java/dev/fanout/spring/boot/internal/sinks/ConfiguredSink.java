@@ -37,6 +37,7 @@ public final class ConfiguredSink {
             String module,
             String name,
             @Nullable String stream,
+            String fromHistory,
             Class<?> type,
             Function<ConfiguredSink, Object> creator) {
         this.key = "fanout." + module + "." + name;
@@ -47,7 +48,16 @@ public final class ConfiguredSink {
         }
         // Each event replaces its entity's whole document, so an index needs only the newest one.
         Map<String, Object> attributes = Map.of(
-                "name", name, "stream", stream.strip(), "selfGated", true, "latestOnly", module.equals("opensearch"));
+                "name",
+                name,
+                "stream",
+                stream.strip(),
+                "selfGated",
+                true,
+                "latestOnly",
+                module.equals("opensearch"),
+                "fromHistory",
+                isOn(key + ".from-history", fromHistory));
         this.annotation =
                 MergedAnnotation.of(FanoutProjection.class, attributes).synthesize();
     }
@@ -89,6 +99,7 @@ public final class ConfiguredSink {
                         "opensearch",
                         name,
                         values.stream(),
+                        values.fromHistory(),
                         type,
                         sink -> OpenSearchSinks.create(sink, index, values, host)));
             }
@@ -103,6 +114,7 @@ public final class ConfiguredSink {
                         "kafka",
                         name,
                         values.stream(),
+                        values.fromHistory(),
                         type,
                         sink -> KafkaSinks.create(sink, topic, values.source().strip(), host)));
             }

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.rebuild;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.Rebuild;
+import dev.fanout.StartRefusedException;
+import dev.fanout.internal.runtime.NextStep;
+import dev.fanout.internal.runtime.Worker;
+import dev.fanout.internal.topology.DeclarationMapper;
+import dev.fanout.internal.topology.DeliveryGaps;
+import dev.fanout.internal.topology.UpstreamChain;
+import dev.fanout.spi.History;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.Inclusions;
+import dev.fanout.spi.internal.ProblemKind;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/**
+ * Puts inclusions into effect that had to wait, and starts the backfill of each new {@link ChildSpec#fromHistory()} child. Every
+ * node that declares either runs it, and the store lets one of them succeed.
+ *
+ * @param <T> the store's transaction handle
+ */
+public final class BackfillStarter<T> implements Worker {
+
+    private static final Duration RETRY = Duration.ofSeconds(1);
+    private static final Duration REPORT_AFTER = Duration.ofSeconds(3);
+    private static final Duration REPORT_FOR = Duration.ofSeconds(10);
+
+    private final RebuildPlanner<T> planner;
+    private final Store<T> store;
+    private final boolean includes;
+    private volatile boolean signalled;
+    private Set<String> reported = Set.of();
+    private long waitingSince;
+    private boolean waits;
+
+    public BackfillStarter(RebuildPlanner<T> planner) {
+        this.planner = planner;
+        this.store = planner.store();
+        this.includes = planner.engineConfig().streams().stream()
+                .anyMatch(stream -> !stream.included().isEmpty());
+    }
+
+    /** Returns whether a surveyed layout calls for a step. The worker then repeats it for as long as anything waits. */
+    public boolean isDue(Layout layout) {
+        boolean isFirst = !signalled;
+        signalled = true;
+        return (includes && isFirst) || !awaiting(layout).isEmpty();
+    }
+
+    private List<Attachment> awaiting(Layout layout) {
+        return layout.attachments().stream()
+                .filter(child -> Inclusions.isAwaiting(child)
+                        && !child.paused()
+                        && planner.childRegistry()
+                                .find(child.child())
+                                .filter(spec -> DeclarationMapper.matches(spec, child, layout))
+                                .isPresent())
+                .toList();
+    }
+
+    @Override
+    public NextStep step() {
+        Inclusions inclusions = store.extension(Inclusions.class).orElseThrow();
+        Set<Integer> pending = inclusions.activate();
+        Layout layout = store.leases().survey().layout();
+        Map<String, String> causes = new HashMap<>();
+        for (Attachment child : awaiting(layout)) {
+            try {
+                backfill(inclusions, child, layout);
+            } catch (StartRefusedException notYet) {
+                causes.put(child.child(), String.valueOf(notYet.getMessage()));
+            }
+        }
+        pending.stream()
+                .flatMap(no -> layout.stream(no).stream())
+                .forEach(stream -> causes.putIfAbsent(
+                        stream.name(),
+                        "stream '" + stream.name() + "' gets the events that it includes only once the nodes of earlier"
+                                + " releases have left and its rebuilds have ended. Its children without fromHistory()"
+                                + " then need a rebuild"));
+        report(causes);
+        return causes.isEmpty() ? NextStep.ON_SIGNAL : NextStep.after(RETRY);
+    }
+
+    private void backfill(Inclusions inclusions, Attachment child, Layout layout) {
+        String name = child.child();
+        ChildSpec<T> spec = planner.childRegistry().find(name).orElseThrow();
+        UpstreamChain.requireComplete(spec, planner.engineConfig(), planner.childRegistry(), layout);
+        if (IntStream.range(0, layout.stream(child.stream()).orElseThrow().partitions())
+                .anyMatch(at -> store.cursors().cursor(child, at).counts().sum() > 0)) {
+            throw new StartRefusedException("an earlier release has delivered events to child '" + name
+                    + "', which its history would repeat; run `fanout rebuild " + name + "`");
+        }
+        String epoch = Inclusions.BACKFILLED + DeclarationMapper.epoch(store.platform()) + DeliveryGaps.MARK;
+        inclusions.backfill(new History.Order(name, Rebuild.Form.IN_PLACE, false, false, epoch), child.no());
+        planner.expectOrder(name);
+    }
+
+    private void report(Map<String, String> causes) {
+        long now = store.platform().nanoTime();
+        waitingSince = waits ? waitingSince : now;
+        waits = !causes.isEmpty();
+        Map<String, String> lasting = now - waitingSince < REPORT_AFTER.toNanos() ? Map.of() : causes;
+        reported.stream()
+                .filter(subject -> !lasting.containsKey(subject))
+                .forEach(subject -> store.distances().resolve(ProblemKind.BACKFILL_WAITING.id(), subject));
+        reported = lasting.keySet();
+        lasting.forEach((subject, cause) -> store.distances()
+                .report(
+                        ProblemKind.BACKFILL_WAITING.problem(
+                                subject, cause, "Remove that cause, and fanout continues by itself."),
+                        REPORT_FOR));
+    }
+
+    @Override
+    public String name() {
+        return "backfill-starter";
+    }
+}

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.rebuild;
+
+import dev.fanout.postgres.internal.jdbc.NamedStatement;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.postgres.internal.topology.InclusionStatements;
+import dev.fanout.postgres.internal.topology.InclusionStatements.Pending;
+import dev.fanout.postgres.internal.topology.LayoutRegistry;
+import dev.fanout.spi.History.Order;
+import dev.fanout.spi.internal.Inclusions;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Implements {@link Inclusions} on PostgreSQL. */
+public final class PostgresInclusions implements Inclusions {
+
+    private final StoreContext context;
+    private final InclusionStatements inclusions;
+
+    public PostgresInclusions(StoreContext context) {
+        this.context = context;
+        this.inclusions = new InclusionStatements(context.statements());
+    }
+
+    @Override
+    public Map<Integer, List<Integer>> sources() {
+        return context.connectionRunner().autocommit("reading included streams", inclusions::sources);
+    }
+
+    @Override
+    public Set<Integer> activate() {
+        List<Pending> pending = context.connectionRunner().autocommit("reading inclusions", inclusions::pending);
+        if (!pending.stream().allMatch(Pending::rebuilding)) {
+            String channel = context.channelNames().released();
+            pending = context.connectionRunner()
+                    .<List<Pending>, RuntimeException>transaction("including streams", tx -> activate(tx, channel));
+        }
+        return pending.stream().map(Pending::stream).collect(Collectors.toSet());
+    }
+
+    /** The locks of the streams keep rebuilds from starting. */
+    private List<Pending> activate(Connection tx, String channel) throws SQLException {
+        try (NamedStatement call = context.statements().prepare(tx, "jdbc/begin-open", "topology/lock-all-streams")) {
+            call.execute();
+        }
+        if (inclusions.activate(tx, new LayoutRegistry(context.statements()).layout(tx), inclusions.pending(tx))) {
+            try (NamedStatement call = context.statements().prepare(tx, "topology/notify-released")) {
+                call.add(channel);
+                call.execute();
+            }
+        }
+        return inclusions.pending(tx);
+    }
+
+    @Override
+    public void backfill(Order order, int attachment) {
+        new RebuildTransitions(context).beginIfAttached(order, attachment);
+    }
+}

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.topology;
+
+import dev.fanout.StreamSpec;
+import dev.fanout.postgres.internal.jdbc.NamedStatement;
+import dev.fanout.postgres.internal.jdbc.Statements;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.internal.InclusionRules;
+import dev.fanout.spi.internal.Inclusions;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/** Reads and changes the {@link Inclusions} in the caller's transaction, which MUST have locked all streams for a change. */
+public record InclusionStatements(Statements statements) {
+
+    /** A stream whose sources are not all in effect. {@code missed} says whether events were appended since it declared them. */
+    public record Pending(int stream, int lane, boolean rebuilding, boolean missed) {}
+
+    public Map<Integer, List<Integer>> sources(Connection connection) throws SQLException {
+        try (NamedStatement call = statements.prepare(connection, "topology/read-sources")) {
+            return call
+                    .results()
+                    .all(row -> Map.entry(
+                            row.getInt(1), List.of((Integer[]) row.getArray(2).getArray())))
+                    .stream()
+                    .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+        }
+    }
+
+    InclusionRules rules(Connection connection, Layout layout) throws SQLException {
+        return new InclusionRules(layout, sources(connection));
+    }
+
+    /** Returns whether a declaration has sources that are not stored. Runs no statement if it has none. */
+    boolean lacksSources(Connection connection, Layout layout, List<StreamSpec> declared) throws SQLException {
+        for (StreamSpec stream : declared) {
+            if (!stream.included().isEmpty()
+                    && (layout.stream(stream.name()).isEmpty()
+                            || stream.included().stream()
+                                    .anyMatch(name -> layout.stream(name).isEmpty())
+                            || !rules(connection, layout).missing(stream).isEmpty())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Stores the declared sources, and puts them into effect unless they have to wait. */
+    void include(Connection connection, Layout layout, List<StreamSpec> declared) throws SQLException {
+        InclusionRules rules = rules(connection, layout);
+        List<Integer> waited = pending(connection).stream().map(Pending::stream).toList();
+        for (StreamSpec stream : declared) {
+            int[] missing = rules.missing(stream).stream().mapToInt(no -> no).toArray();
+            if (missing.length > 0) {
+                try (NamedStatement call = statements.prepare(connection, "topology/add-sources")) {
+                    call.add(missing).add(rules.number(stream.name()));
+                    call.execute();
+                }
+            }
+        }
+        rules(connection, layout).check();
+        List<Pending> added = pending(connection).stream()
+                .filter(one -> !waited.contains(one.stream()))
+                .map(one -> new Pending(one.stream(), one.lane(), one.rebuilding(), false))
+                .toList();
+        activate(connection, layout, added);
+    }
+
+    public List<Pending> pending(Connection connection) throws SQLException {
+        try (NamedStatement call = statements.prepare(connection, "topology/list-pending-inclusions")) {
+            return call.results()
+                    .all(row -> new Pending(row.getInt(1), row.getInt(2), row.getBoolean(3), row.getBoolean(4)));
+        }
+    }
+
+    /** Puts sources into effect, unless a rebuild reads their stream or a relay may run an earlier release. Returns whether it did. */
+    public boolean activate(Connection connection, Layout layout, List<Pending> pending) throws SQLException {
+        List<Pending> ready = pending.stream().filter(one -> !one.rebuilding()).toList();
+        if (ready.isEmpty() || !requireVersion(connection)) {
+            return false;
+        }
+        for (Layout.Attachment child : layout.attachments()) {
+            if (!Inclusions.isAwaiting(child)
+                    && ready.stream().anyMatch(one -> one.missed() && one.stream() == child.stream())) {
+                try (NamedStatement call = statements.prepare(connection, "cursor/mark-rebuild")) {
+                    call.add(child.no());
+                    call.execute();
+                }
+            }
+        }
+        try (NamedStatement call =
+                statements.prepare(connection, "topology/raise-lanes", "topology/activate-inclusions")) {
+            call.add(ready.stream().mapToInt(Pending::lane).distinct().toArray())
+                    .add(ready.stream().mapToInt(Pending::stream).toArray());
+            call.execute();
+        }
+        return true;
+    }
+
+    private boolean requireVersion(Connection connection) throws SQLException {
+        try (NamedStatement call =
+                statements.prepare(connection, "jdbc/require-version", "jdbc/drop-needless-rollback-warning")) {
+            call.add(false);
+            return call.results().all(row -> row.getBoolean(1)).contains(true);
+        }
+    }
+
+    /** Ends the copying into a stream that is being deleted. */
+    void exclude(Connection connection, int stream) throws SQLException {
+        try (NamedStatement call = statements.prepare(connection, "topology/exclude-streams")) {
+            call.add(stream);
+            call.execute();
+        }
+    }
+}

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.memory;
+
+import dev.fanout.StreamSpec;
+import dev.fanout.spi.History.Order;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.InclusionRules;
+import dev.fanout.spi.internal.Inclusions;
+import dev.fanout.testkit.memory.InclusionTable.Row;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Implements {@link Inclusions} in memory. */
+record MemoryInclusions(MemoryDatabase database, NodeConnection nodeConnection, MemoryHistory history)
+        implements Inclusions {
+
+    @Override
+    public Map<Integer, List<Integer>> sources() {
+        return nodeConnection.read(database.inclusions::sources);
+    }
+
+    static InclusionRules rules(MemoryDatabase database) {
+        return new InclusionRules(database.layout.layout(), database.inclusions.sources());
+    }
+
+    /** Stores the declared sources in the caller's transaction, and puts them into effect unless they have to wait. */
+    void include(List<StreamSpec> declared) {
+        for (StreamSpec spec : declared) {
+            List<Integer> missing = rules(database).missing(spec);
+            if (!missing.isEmpty()) {
+                int stream = rules(database).number(spec.name());
+                Row before = database.inclusions.of(stream);
+                List<Integer> sources = Stream.concat(before.sources().stream(), missing.stream())
+                        .toList();
+                long boundary = before.isPending() ? before.boundary() : database.entities.lastSeq();
+                database.inclusions.put(stream, new Row(sources, before.included(), boundary));
+                activate(stream);
+            }
+        }
+        rules(database).check();
+    }
+
+    @Override
+    public Set<Integer> activate() {
+        return nodeConnection.write(() -> {
+            Set<Integer> waiting = new TreeSet<>(database.inclusions.sources().keySet());
+            waiting.removeIf(stream -> !database.inclusions.of(stream).isPending() || activate(stream));
+            return waiting;
+        });
+    }
+
+    private boolean activate(int stream) {
+        Layout layout = database.layout.layout();
+        if (database.rebuilds.running().stream()
+                .flatMap(rebuild -> layout.attachment(rebuild.child()).stream())
+                .anyMatch(child -> path(layout, child).get(0).stream() == stream)) {
+            return false;
+        }
+        Row row = database.inclusions.of(stream);
+        layout.attachments().stream()
+                .filter(child -> child.stream() == stream && !Inclusions.isAwaiting(child))
+                .filter(child -> row.boundary() < database.entities.lastSeq())
+                .forEach(database.layout::markLoss);
+        database.leases.free("lane/" + layout.stream(stream).orElseThrow().lane());
+        database.inclusions.put(stream, new Row(row.sources(), row.sources(), database.entities.lastSeq()));
+        database.wakes.changed();
+        return true;
+    }
+
+    @Override
+    public void backfill(Order order, int attachment) {
+        nodeConnection.write(() -> !database.layout.hasEnded(attachment) && history.start(order));
+    }
+
+    /** Moves the cursors of a child that has received nothing past the records from before the boundary. */
+    static void skipToBoundary(MemoryDatabase database, Attachment child) {
+        Layout layout = database.layout.layout();
+        long boundary =
+                database.inclusions.of(path(layout, child).get(0).stream()).boundary();
+        partitions(layout, child)
+                .forEach(at -> before(database, child, at, boundary)
+                        .forEach(position -> database.cursors.attach(child, at.partition(), position + 1)));
+    }
+
+    /** Refuses a backfill that would leave an entity's versions to a log that lacks some of them. */
+    static void checkIncluded(MemoryDatabase database, Attachment backfilled) {
+        Layout layout = database.layout.layout();
+        List<Attachment> path = path(layout, backfilled);
+        Row row = database.inclusions.of(path.get(0).stream());
+        for (Attachment child : row.sources().isEmpty() ? List.<Attachment>of() : path) {
+            if (row.isPending()
+                    || database.outbox
+                            .events(child.stream(), InclusionTable.NONE)
+                            .anyMatch(event -> event.seq() <= row.boundary())
+                    || partitions(layout, child)
+                            .anyMatch(at ->
+                                    !before(database, child, at, row.boundary()).isEmpty())) {
+                throw InclusionRules.notYet(backfilled.declared());
+            }
+        }
+    }
+
+    /** Returns the positions ahead of a cursor whose events precede the boundary. */
+    private static List<Long> before(MemoryDatabase database, Attachment child, StreamPartition at, long boundary) {
+        return database
+                .log
+                .from(at, database.cursors.cursor(child, at.partition()).position())
+                .stream()
+                .filter(row -> row.event().seq() <= boundary)
+                .map(LogTable.LogRow::position)
+                .toList();
+    }
+
+    private static Stream<StreamPartition> partitions(Layout layout, Attachment child) {
+        return IntStream.range(0, layout.stream(child.stream()).orElseThrow().partitions())
+                .mapToObj(partition -> new StreamPartition(child.stream(), partition));
+    }
+
+    /** Returns a child and those above it, from the root down. */
+    private static List<Attachment> path(Layout layout, Attachment child) {
+        List<Attachment> path = layout.stream(child.stream())
+                .flatMap(layout::feeding)
+                .map(parent -> path(layout, parent))
+                .orElseGet(ArrayList::new);
+        path.add(child);
+        return path;
+    }
+}
