@@ -339,6 +339,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** Streams that include others. */
+    @Nested
+    class IncludingStreams extends InclusionContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** The history in append order. */
     @Nested
     class ReadingInAppendOrder extends OrderedHistoryContract<T> {

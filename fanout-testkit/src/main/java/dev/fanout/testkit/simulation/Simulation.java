@@ -129,6 +129,7 @@ public final class Simulation {
         CrashPhase.runIfSelected(options.seed(), context);
         DiscardPhase.runIfSelected(options.seed(), context);
         JoinPhase.runIfSelected(options, context);
+        InclusionPhase.runIfSelected(options, context);
         SlowHandlerPhase.runIfSelected(options.seed(), context, context.trace());
         context.throwIfViolated();
         return new Report(

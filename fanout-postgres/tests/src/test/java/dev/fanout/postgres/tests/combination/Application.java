@@ -178,7 +178,7 @@ final class Application implements AutoCloseable {
             addUpcasters(builder, "order");
             addUpcasters(builder, "customer");
         }
-        joins.declare(builder, dataSource, partitions);
+        joins.declare(builder, dataSource, partitions, release);
         DocumentStream documents = catalog.declare(builder);
         Fanout<Connection> node = builder.build();
         nodes.add(node);

@@ -22,12 +22,14 @@ import javax.sql.DataSource;
 
 /**
  * Three children that join entities, on a stream that is partitioned by tenant. The one with a strict order fails some
- * events twice, live and again in a replay. Another meets a missing table at some events.
+ * events twice, live and again in a replay. Another meets a missing table at some events. The second release adds a
+ * fourth child from the history of a stream that includes theirs.
  */
 final class Joins {
 
     private static final String JOINED = "joined";
     private static final String STRICT = "strict";
+    private static final String ADDED = "added";
 
     static final String TYPED = "typed";
     static final List<String> WITH_GENERATIONS = List.of(JOINED, STRICT);
@@ -36,7 +38,7 @@ final class Joins {
     private final List<Sales> tenants = List.of(new Sales("cato"), new Sales("dune"));
     private final Map<String, Integer> attempts = new ConcurrentHashMap<>();
 
-    void declare(FanoutBuilder<Connection> builder, DataSource dataSource, int partitions) {
+    void declare(FanoutBuilder<Connection> builder, DataSource dataSource, int partitions, int release) {
         builder.stream(
                 Sales.STREAM, s -> Sales.entities(s).partitions(partitions).partitioner(StreamSpec.Partitioner.TENANT));
         builder.child(
@@ -48,6 +50,14 @@ final class Joins {
                         .transactional(new RevenueTable(dataSource, STRICT, this::failSome))
                         .strictOrder());
         builder.child(TYPED, c -> withHandlers(c.of(Sales.STREAM), new RevenueTable(dataSource, TYPED, event -> {})));
+        if (release > 1) {
+            builder.stream("all-sales", s -> s.including(Sales.STREAM));
+            builder.child(
+                    ADDED,
+                    c -> c.of("all-sales")
+                            .fromHistory()
+                            .transactional(new RevenueTable(dataSource, ADDED, event -> {})));
+        }
     }
 
     private static ChildSpec<Connection> withHandlers(ChildSpec<Connection> child, RevenueTable table) {
@@ -85,7 +95,7 @@ final class Joins {
                             "select count(*) from fanout.event e join fanout.entity t on t.no = e.entity_no where t.tenant = ?",
                             sales.tenant())
                     < sales.events();
-            for (String child : CHILDREN) {
+            for (String child : List.of(JOINED, STRICT, TYPED, ADDED)) {
                 boolean incomplete = pruned && fanout.rebuilds().latest(child).isPresent();
                 if (!incomplete && !Oracle.needsRebuild(fanout.status(), child)) {
                     assertThat(RevenueTable.rows(database, child, sales.tenant()))

@@ -95,6 +95,20 @@ enum BrokenEngine {
             "return null;",
             Use.APPEND_ORDER),
 
+    INCLUSION_NOT_FENCED(
+            "a relay that does not know of an inclusion keeps its lane",
+            "dev.fanout.testkit.memory.MemoryInclusions",
+            "database.leases.free(",
+            "String.valueOf(",
+            Use.APPEND_ORDER),
+
+    BOUNDARY_IGNORED(
+            "a backfill leaves an entity to a log that lacks its later versions",
+            "dev.fanout.testkit.memory.MemoryInclusions",
+            "row.event().seq() <= boundary",
+            "false",
+            Use.APPEND_ORDER),
+
     GATES_DROPPED(
             "a checkpoint stores only the gate of its last event",
             "dev.fanout.internal.dispatch.CheckpointContent",

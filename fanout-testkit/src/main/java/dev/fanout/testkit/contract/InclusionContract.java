@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.contract;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.fanout.DeletionRefusedException;
+import dev.fanout.Settings;
+import dev.fanout.StartRefusedException;
+import dev.fanout.StreamSpec;
+import dev.fanout.spi.Attachments;
+import dev.fanout.spi.Declaration;
+import dev.fanout.spi.FencedException;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.StreamPartition;
+import dev.fanout.spi.internal.Inclusions;
+import dev.fanout.spi.internal.OrderedHistory;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests {@code Inclusions}, if the store has them. */
+abstract class InclusionContract<T> extends RebuildFixture<T> {
+
+    private static final StreamSpec BOTH = StreamSpec.named("both").including("assets", "audit");
+
+    private Inclusions inclusions;
+
+    @BeforeEach
+    void requireExtension() {
+        assumeTrue(store.extension(Inclusions.class).isPresent());
+        inclusions = store.extension(Inclusions.class).orElseThrow();
+    }
+
+    @Test
+    void the_next_relay_copies_each_event_once_and_the_history_has_the_earlier_ones() throws Exception {
+        Lease before = takeLane();
+        appended(AppendBuilder.to("a").event(route(assets(0))));
+        placed(new PollBuilder(before));
+        appended(AppendBuilder.to("b").event(route(assets(1)), route(audit())));
+
+        StreamPartition both = declare(BOTH);
+        appended(AppendBuilder.to("c").event(route(audit()), route(both)));
+        appended(AppendBuilder.to("d").event(route(audit())));
+        assertThat(history.unpublished(both.stream())).hasSize(3);
+        assertThatThrownBy(() -> placed(new PollBuilder(before))).isInstanceOf(FencedException.class);
+        placed(new PollBuilder(takeLane()));
+
+        assertThat(read(both))
+                .extracting(record -> record.event().entity().id())
+                .containsExactly("b", "c", "d");
+        OrderedHistory ordered = store.extension(OrderedHistory.class).orElseThrow();
+        assertThat(Arrays.stream(ordered.keys(both.stream(), 0, ALL, 10).entities()))
+                .hasSize(4)
+                .allMatch(entity -> entity > 0);
+        assertThat(history.routed(AppendBuilder.asset("a")).orElseThrow().versions())
+                .containsEntry(both.stream(), 1L);
+    }
+
+    @Test
+    void a_source_waits_for_a_rebuild_and_the_children_that_missed_its_events_are_marked() throws Exception {
+        history.begin(IN_PLACE);
+        declare(ASSETS.including("audit"));
+        appended(AppendBuilder.to("a").event(route(audit())));
+        assertThat(inclusions.activate()).containsExactly(assets(0).stream());
+
+        history.cancel("search");
+        assertThatThrownBy(() -> history.begin(IN_PLACE)).hasMessageContaining("cannot replay the history yet");
+        assertThat(inclusions.activate()).isEmpty();
+        assertThat(store.attachments().all()).allMatch(Attachments.Stored::needsRebuild);
+    }
+
+    @Test
+    void unknown_streams_other_lanes_chains_cycles_and_parents_are_refused_across_processes() throws Exception {
+        assertRefused(StreamSpec.named("other").including("missing"), "no such stream");
+        assertRefused(StreamSpec.named("other").lane(1).including("assets"), "lanes 1 and 0");
+        assertRefused(StreamSpec.named("other").including("other"), "no chain or cycle");
+        declare(BOTH);
+        assertRefused(StreamSpec.named("other").including("both"), "no chain or cycle");
+        assertRefused(AUDIT.including("assets"), "no chain or cycle");
+        assertThatThrownBy(() -> store.attachments()
+                        .attach(new Declaration.Child(
+                                "link", "assets", "STREAM", "audit", Duration.ZERO, null, false, "00000000000000c1")))
+                .hasMessageContaining("neither may have a parent");
+
+        assertThat(inclusions.sources()).hasSize(1);
+        assertThat(store.leases().survey().layout().stream("other")).isEmpty();
+    }
+
+    @Test
+    void a_source_can_be_deleted_only_after_the_stream_that_includes_it() throws Exception {
+        declare(BOTH);
+        assertThatThrownBy(() -> store.attachments().delete("audit", 10))
+                .isInstanceOf(DeletionRefusedException.class)
+                .hasMessageContaining("[both] include it");
+
+        assertThat(store.attachments().delete("both", 10)).isInstanceOf(Attachments.Deletion.Gone.class);
+        assertThat(inclusions.sources()).isEmpty();
+        assertThat(store.attachments().delete("audit", 10)).isInstanceOf(Attachments.Deletion.Gone.class);
+    }
+
+    private void assertRefused(StreamSpec stream, String reason) {
+        assertThatThrownBy(() -> declare(stream))
+                .isInstanceOf(StartRefusedException.class)
+                .hasMessageContaining(reason);
+    }
+
+    /** Declares only this stream, in another process. */
+    private StreamPartition declare(StreamSpec stream) throws Exception {
+        Declaration declaration = new Declaration(List.of(stream), List.of(), new TextCodec(), Settings.defaults());
+        return new StreamPartition(
+                harness.connect().open(declaration).stream(stream.name())
+                        .orElseThrow()
+                        .no(),
+                0);
+    }
+}
