@@ -18,7 +18,7 @@ class CustomerTotals {
         this.jdbc = jdbc;
     }
 
-    @FanoutHandler("totals")
+    @FanoutHandler(value = "totals", fromHistory = true)
     @Transactional
     void add(Orders.Placed order) {
         jdbc.update("""

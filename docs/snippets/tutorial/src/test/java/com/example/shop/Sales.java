@@ -2,29 +2,60 @@
 // snippet: shop-Sales
 package com.example.shop;
 
+import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.OnReset;
+import java.util.List;
+import java.util.Map;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.stereotype.Component;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RestController;
 
-@Component
+@RestController
+@Transactional
 class Sales {
-    private final JdbcTemplate jdbc;
+    @FanoutEvent(type = "customer.moved", entity = "customer", id = "email")
+    record Moved(String email, String country) {}
 
-    Sales(JdbcTemplate jdbc) {
+    private final JdbcTemplate jdbc;
+    private final ApplicationEventPublisher events;
+
+    Sales(JdbcTemplate jdbc, ApplicationEventPublisher events) {
         this.jdbc = jdbc;
+        this.events = events;
+    }
+
+    @PostMapping("/moves")
+    void move(Moved customer) {
+        events.publishEvent(customer);
+    }
+
+    @FanoutHandler(value = "sales", strictOrder = true, fromHistory = true)
+    void locate(Moved customer) {
+        jdbc.update("""
+                insert into residence values (?, ?)
+                on conflict (email) do update set country = excluded.country
+                """, customer.email(), customer.country());
     }
 
     @FanoutHandler("sales")
-    @Transactional
     void add(Orders.Placed order) {
-        jdbc.update("insert into sale values (?, ?)", order.item(), order.cents());
+        jdbc.update("""
+                insert into sale values ((select country from residence where email = ?), ?)
+                """, order.email(), order.cents());
     }
 
     @OnReset("sales")
     void reset() {
-        jdbc.update("delete from sale");
+        jdbc.update("truncate residence, sale");
+    }
+
+    @GetMapping("/sales")
+    List<Map<String, Object>> byCountry() {
+        return jdbc.queryForList("select country, sum(cents) from sale group by country order by country");
     }
 }
 // end

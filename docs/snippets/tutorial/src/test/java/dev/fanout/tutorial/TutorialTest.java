@@ -76,10 +76,8 @@ class TutorialTest {
                                 "ben@example.com",
                                 "maximiliana.featherstone@example.com",
                                 "ada@example.com",
-                                "joe@example.com"));
-
-        assertThat(database.column("select item from sale"))
-                .containsExactlyInAnyOrder("teapot", "kettle", "cup", "samovar", "spoon", "voucher");
+                                "joe@example.com",
+                                "ada@example.com"));
 
         CountDownLatch eightAtOnce = mail.holdUntilConnected(8);
         for (int id = 100; id < 108; id++) {
