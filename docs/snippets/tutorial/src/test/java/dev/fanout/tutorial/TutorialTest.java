@@ -79,6 +79,8 @@ class TutorialTest {
                                 "joe@example.com",
                                 "ada@example.com"));
 
+        run("fanout status", "OK: …");
+
         CountDownLatch eightAtOnce = mail.holdUntilConnected(8);
         for (int id = 100; id < 108; id++) {
             shop.request("/orders", "id=" + id + "&email=eve@example.com&item=cup&cents=1");
