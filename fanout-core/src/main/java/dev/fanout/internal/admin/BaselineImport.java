@@ -129,7 +129,8 @@ public final class BaselineImport<T> {
                 some.isEmpty());
         List<Append> batch = new ArrayList<>();
         some.forEach(row -> batch.add(row.append()));
-        batch.add(progressEvent(from, to));
+        int events = batch.stream().mapToInt(row -> row.events().size()).sum();
+        batch.add(progressEvent(from, to).header("events", Integer.toString(events)));
         append.accept(tx, batch);
         return to;
     }

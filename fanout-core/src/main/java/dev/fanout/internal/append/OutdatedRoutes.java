@@ -3,7 +3,9 @@ package dev.fanout.internal.append;
 
 import dev.fanout.Append;
 import dev.fanout.Status.Problem;
+import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.runtime.AsyncCalls;
+import dev.fanout.internal.runtime.Throwables;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.Inclusions;
@@ -16,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Reports that this process routes an entity type past a stream that other processes declare for it, and that has children.
+ * Reports that this process routes an entity type past a newer stream that other processes declare for it, and that has children.
  * Thread-safe. It reports on another thread, once per stream and type, because an append never opens a connection.
  */
 public final class OutdatedRoutes {
@@ -45,8 +47,12 @@ public final class OutdatedRoutes {
                 published.add(type);
             } else if (!append.isHistoryOnly()) {
                 for (Layout.Stream missed : table.undeclaredCarriers(type)) {
-                    if (!followedTypes.contains(type) && reported.add(List.of(missed.no(), type))) {
-                        report(missed, type, table.of(append).streams());
+                    List<Layout.Stream> routes = table.of(append).streams();
+                    // An older stream keeps its stored types, also after they have moved to this process's streams.
+                    if (!followedTypes.contains(type)
+                            && routes.stream().allMatch(route -> route.no() < missed.no())
+                            && reported.add(List.of(missed.no(), type))) {
+                        report(missed, type, routes);
                     }
                 }
             }
@@ -63,16 +69,18 @@ public final class OutdatedRoutes {
                     }
                     return true;
                 })
-                .exceptionally(failure -> reported.remove(List.of(missed.no(), type)));
+                .exceptionally(failure ->
+                        Throwables.chain(failure).stream().anyMatch(StoreUnavailableException.class::isInstance)
+                                && reported.remove(List.of(missed.no(), type)));
     }
 
     public static Problem problem(String stream, String entityType) {
         return ProblemKind.EVENTS_NOT_ROUTED.problem(
                 stream,
-                "stream '" + stream + "' has missed events of the entity type '" + entityType + "', which a process"
-                        + " without that declaration appended only to other streams. A rebuild does not replay them",
-                "Declare the stream with including(..) those streams, and rebuild its children. If it should not get the"
-                        + " events, append them with publish(..). Then run `fanout resolve events_not_routed " + stream
-                        + "`.");
+                "stream '" + stream + "' lacks events of the entity type '" + entityType + "', which another process"
+                        + " appended only to other streams. A rebuild does not replay them",
+                "If its children need them, declare the stream with including(..) those streams, and rebuild the children."
+                        + " If the process selects its streams with publish(..), nothing is wrong. Then run"
+                        + " `fanout resolve events_not_routed " + stream + "`.");
     }
 }

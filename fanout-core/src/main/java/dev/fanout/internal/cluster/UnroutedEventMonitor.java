@@ -7,14 +7,18 @@ import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.AddedRoutes;
+import dev.fanout.spi.internal.AddedRoutes.Added;
 import dev.fanout.spi.internal.AddedRoutes.Route;
+import dev.fanout.spi.internal.AddedRoutes.Source;
 import dev.fanout.spi.internal.Inclusions;
+import dev.fanout.spi.internal.IncompleteRebuilds;
 import dev.fanout.spi.internal.LogProbes;
 import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.ProblemKind;
 import dev.fanout.spi.internal.engine.HandlerDeclarations.Handler;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -38,10 +42,12 @@ final class UnroutedEventMonitor {
     private final Map<Handler, Set<String>> eventTypes = new LinkedHashMap<>();
     private final Map<StreamPartition, Long> checked = new HashMap<>();
     private final OutdatedRoutes routes;
-    private List<Route> added = List.of();
+    private final List<Route> added = new ArrayList<>();
+    private final List<String> fromHistory;
     private Instant since = Instant.EPOCH;
 
-    UnroutedEventMonitor(Store<?> store, OutdatedRoutes routes) {
+    UnroutedEventMonitor(Store<?> store, OutdatedRoutes routes, List<String> fromHistory) {
+        this.fromHistory = fromHistory;
         this.routes = routes;
         this.store = store;
     }
@@ -51,10 +57,34 @@ final class UnroutedEventMonitor {
     }
 
     void starting() {
-        added = store.extension(AddedRoutes.class).map(AddedRoutes::addedRoutes).orElse(List.of());
-        if (!eventTypes.isEmpty() || !added.isEmpty()) {
-            checked.putAll(store.leases().survey().heads());
+        Added opened =
+                store.extension(AddedRoutes.class).map(AddedRoutes::added).orElse(Added.NOTHING);
+        added.addAll(opened.routes());
+        if (!eventTypes.isEmpty() || !opened.equals(Added.NOTHING)) {
+            Survey survey = store.leases().survey();
+            checked.putAll(survey.heads());
+            fromHistory.forEach(child -> survey.layout()
+                    .attachment(child)
+                    .filter(attached -> !Inclusions.isAwaiting(attached))
+                    .ifPresent(attached -> checkHistory(attached, opened, survey)));
             store.extension(ParkedSelections.class).ifPresent(clock -> since = clock.now());
+        }
+    }
+
+    /** A child that has had its backfill does not get the history of what its stream gains later. */
+    private void checkHistory(Layout.Attachment child, Added opened, Survey survey) {
+        String own = survey.layout().stream(child.stream()).orElseThrow().name();
+        List<String> others = survey.layout().streams().stream()
+                .filter(other -> other.no() != child.stream())
+                .filter(other -> opened.sources().contains(new Source(own, other.name()))
+                        || other.entityTypes().stream()
+                                .anyMatch(type -> opened.routes().contains(new Route(own, type))))
+                .filter(other -> survey.heads().entrySet().stream()
+                        .anyMatch(head -> head.getKey().stream() == other.no() && head.getValue() > 0))
+                .map(Layout.Stream::name)
+                .toList();
+        if (!others.isEmpty()) {
+            IncompleteRebuilds.reportWidened(store, child, others);
         }
     }
 
@@ -64,13 +94,14 @@ final class UnroutedEventMonitor {
             long to = Math.min(head, from + BATCH_SIZE);
             if (from < to) {
                 eventTypes.forEach((handler, types) -> check(handler, types, survey.layout(), partition, from, to));
-                added.forEach(route -> check(route, survey.layout(), partition, from, to));
+                added.removeIf(route -> check(route, survey.layout(), partition, from, to));
             }
             checked.put(partition, to);
         });
     }
 
-    private void check(Route route, Layout layout, StreamPartition partition, long from, long to) {
+    /** Returns whether it has reported the route. It does so once, because the other process may select its streams on purpose. */
+    private boolean check(Route route, Layout layout, StreamPartition partition, long from, long to) {
         String type = route.entityType();
         Layout.Stream own = layout.stream(route.stream()).orElse(null);
         if (own != null
@@ -86,7 +117,9 @@ final class UnroutedEventMonitor {
                         .isPresent()
                 && !Inclusions.roots(own.no(), Inclusions.sources(store)).contains(partition.stream())) {
             store.distances().report(OutdatedRoutes.problem(own.name(), type), ProblemKind.UNTIL_RESOLVED);
+            return true;
         }
+        return false;
     }
 
     private void check(

@@ -117,7 +117,9 @@ public final class BackfillStarter<T> implements Worker {
         lasting.forEach((subject, cause) -> store.distances()
                 .report(
                         ProblemKind.BACKFILL_WAITING.problem(
-                                subject, cause, "Remove that cause, and fanout continues by itself."),
+                                subject,
+                                cause,
+                                "Finish the rollout and the running rebuilds, and fanout continues by itself."),
                         REPORT_FOR));
     }
 

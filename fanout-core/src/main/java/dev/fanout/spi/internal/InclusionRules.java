@@ -45,7 +45,9 @@ public record InclusionRules(Layout layout, Map<Integer, List<Integer>> sources)
         Optional<Layout.Attachment> link = layout.feeding(stream).or(() -> layout.feeding(source));
         String reason;
         List<Integer> further = sources.get(source.no());
-        if (further != null) {
+        if (source.no() == stream.no()) {
+            reason = "a stream cannot include itself; remove that name";
+        } else if (further != null) {
             reason = "'" + source.name() + "' includes " + names(further)
                     + " itself, and inclusions form no chain or cycle; include only streams that include none";
         } else if (source.lane() != stream.lane()) {

@@ -5,6 +5,7 @@ import dev.fanout.Status.Problem;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Store;
+import java.util.List;
 
 /**
  * Reports a derived store that a rebuild filled without events that it may need. The subject is the store's
@@ -32,6 +33,18 @@ public final class IncompleteRebuilds {
                         + " effects ignore. Then rebuild " + rebuild.child() + " again."
                         + " If the child needs none of the missing events, as when you published them to another stream on"
                         + " purpose, call fanout.resolve(kind, subject).");
+        store.distances().report(problem, ProblemKind.UNTIL_RESOLVED);
+    }
+
+    /** Reports a child whose stream has gained the events of others after its backfill. */
+    public static void reportWidened(Store<?> store, Attachment child, List<String> streams) {
+        Problem problem = ProblemKind.REBUILD_INCOMPLETE.problem(
+                subject(child.child(), child.generation()),
+                "the child lacks the earlier events of the streams " + streams
+                        + ", because it had its backfill before its stream got those",
+                "Rebuild " + child.child()
+                        + ", with its stream including(..) those. If the child needs none of those events,"
+                        + " call fanout.resolve(kind, subject).");
         store.distances().report(problem, ProblemKind.UNTIL_RESOLVED);
     }
 

@@ -91,9 +91,9 @@ class MemoryHistoryPolicies implements HistoryPolicies {
         });
     }
 
-    /** An import's progress follows its rows, and its header counts them. */
+    /** An import's progress follows its rows, and its header counts their events. */
     private boolean isImported(EventRow event, EventRow step) {
-        return event.seq() >= step.seq() - Long.parseLong(step.facts().headers().getOrDefault("done", "0"))
+        return event.seq() >= step.seq() - Long.parseLong(step.facts().headers().getOrDefault("events", "0"))
                 && event.seq() <= EventRow.last(List.copyOf(tables.entities.history(step.entity())));
     }
 

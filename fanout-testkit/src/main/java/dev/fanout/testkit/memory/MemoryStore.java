@@ -54,7 +54,6 @@ import dev.fanout.spi.internal.SharedPolls;
 import dev.fanout.spi.internal.Timers;
 import dev.fanout.testkit.internal.DocumentChangeRows;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -90,7 +89,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
     private final MemoryRepartitioning repartitioning;
     private final MemoryInclusions inclusions;
     private final Extensions extensions;
-    private volatile List<AddedRoutes.Route> addedRoutes = List.of();
+    private volatile AddedRoutes.Added added = AddedRoutes.Added.NOTHING;
     private final AtomicBoolean taken = new AtomicBoolean();
 
     private MemoryStore(MemoryDatabase database, Platform platform, boolean ownsPlatform) {
@@ -118,7 +117,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         this.inclusions = new MemoryInclusions(database, nodeConnection, history);
         this.extensions = storeConfig.extensions();
         extensions.register(Inclusions.class, inclusions);
-        extensions.register(AddedRoutes.class, () -> addedRoutes);
+        extensions.register(AddedRoutes.class, () -> added);
         extensions.register(AuditRecords.class, new MemoryAuditRecords(database, nodeConnection, storeConfig));
         extensions.register(BoundedUnparking.class, queues.blocks());
         extensions.register(DeclaredDelays.class, attachments);
@@ -224,8 +223,8 @@ public final class MemoryStore implements Store<MemoryTransaction> {
                 attachments.begin(attachment, fromBeginning(attachment, declaration));
             }
             revokeLaneLeases(before, database.layout.layout());
+            added = AddedRoutes.of(declaration.streams(), before, database.inclusions.sources());
             inclusions.include(declaration.streams());
-            addedRoutes = AddedRoutes.of(declaration.streams(), before);
             return database.layout.layout();
         });
         storeConfig.with(declaration.codec(), declaration.settings());

@@ -272,6 +272,52 @@ class AddedReadModelTest {
                         .contains(tuple("events_not_routed", "sales")));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_source_that_is_added_after_the_backfill_is_reported_if_it_has_events(boolean hasEvents) throws Exception {
+        append(old, hasEvents ? "c1" : "o1", "o2");
+        Drained.await(old, Engines.PATIENCE);
+        Fanout<Connection> first = deploy(stream -> stream.including("orders"), ChildSpec::fromHistory);
+        drain(first);
+        first.close();
+
+        Fanout<Connection> fanout = deploy(stream -> stream.including("orders", "customers"), ChildSpec::fromHistory);
+
+        drain(fanout);
+        assertThat(problems(fanout).contains("rebuild_incomplete")).isEqualTo(hasEvents);
+        rebuild(fanout);
+        assertThat(problems(fanout)).doesNotContain("rebuild_incomplete");
+    }
+
+    @Test
+    void an_import_with_several_events_per_row_does_not_precede_itself() throws Exception {
+        append(old, "c1", "o1");
+        old.close();
+        Fanout<Connection> fanout = deploy(stream -> stream.entities("order", "customer"), child -> child);
+        List<Baseline.Row> rows = List.of(
+                new Baseline.Row("c1", saved("c1").event("customer.moved", null)),
+                new Baseline.Row("o1", saved("o1").event("order.paid", null)));
+        fanout.rebuilds()
+                .importBaseline("shop", (tx, after, limit) -> after == null ? rows : List.of(), progress -> {});
+
+        rebuild(fanout);
+        assertThat(problems(fanout)).doesNotContain("rebuild_incomplete");
+    }
+
+    @Test
+    void a_type_that_has_moved_to_a_newer_stream_is_not_reported() throws Exception {
+        Fanout<Connection> before =
+                start(shop().child(CHILD, child -> child.of("orders").projection(new Recorder())));
+        before.close();
+        Fanout<Connection> fanout = start(Fanout.builder(PostgresStore.of(pool)).settings(Engines.BRISK).stream(
+                        "moved", stream -> stream.entities("order"))
+                .child("other", child -> child.of("moved").projection(new Recorder())));
+
+        fanout.awaitApplied("other", append(fanout, "o1"), Engines.PATIENCE);
+
+        assertThat(problems(fanout)).doesNotContain("events_not_routed");
+    }
+
     private FanoutBuilder<Connection> shop() {
         return Fanout.builder(PostgresStore.of(pool)).settings(Engines.BRISK).stream(
                 "orders", stream -> stream.entities("order"))
