@@ -46,7 +46,7 @@ public record InclusionRules(Layout layout, Map<Integer, List<Integer>> sources)
         String reason;
         List<Integer> further = sources.get(source.no());
         if (source.no() == stream.no()) {
-            reason = "a stream cannot include itself; remove that name";
+            reason = "a stream cannot include itself, and inclusions form no chain or cycle; remove that name";
         } else if (further != null) {
             reason = "'" + source.name() + "' includes " + names(further)
                     + " itself, and inclusions form no chain or cycle; include only streams that include none";
