@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 abstract class IdleContract<T> extends QueueFixture<T> {
 
     private static final Duration HOUR = Duration.ofHours(1);
-    private static final Contents NOTHING = new Contents(false, false);
-    private static final Contents CLAIMABLE = new Contents(true, false);
+    private static final Contents NOTHING = new Contents(false, false, false, 1);
+    private static final Contents CLAIMABLE = new Contents(true, false, false, 1);
 
     @Test
     void a_survey_postpones_only_the_shared_polls_that_found_no_work() throws Exception {
@@ -61,7 +61,7 @@ abstract class IdleContract<T> extends QueueFixture<T> {
         claims.hold(claim(withOneItem("dead"), 1), new Holding(false, Duration.ZERO, true, 0, "rejected"));
 
         assertThat(contents("delayed")).isEqualTo(NOTHING);
-        assertThat(contents("dead")).isEqualTo(new Contents(false, true));
+        assertThat(contents("dead")).isEqualTo(new Contents(false, true, false, 1));
     }
 
     private long withOneItem(String id) {
@@ -70,6 +70,9 @@ abstract class IdleContract<T> extends QueueFixture<T> {
 
     private Contents contents(String id) {
         assumeTrue(store.extension(InstanceProbes.class).isPresent(), "the store does not implement InstanceProbes");
-        return store.extension(InstanceProbes.class).orElseThrow().contents(QUEUE, TENANT, id);
+        return store.extension(InstanceProbes.class)
+                .orElseThrow()
+                .contents(List.of(new InstanceProbes.Target(QUEUE, TENANT, id)))
+                .get(0);
     }
 }
