@@ -30,6 +30,7 @@ public final class Benchmarks {
             new IsolationFigure(),
             new DelayFigure(),
             new QueueFigure(),
+            new JobsFigure(),
             new DepthFigure(),
             new RollupFigure(),
             new RebuildFigure(),

@@ -37,6 +37,11 @@ final class Peers {
         return Optional.of(load("DbSchedulerContender", Contender.class));
     }
 
+    /** Returns db-scheduler as a contender of the group {@code jobs}, if it is on the class path. */
+    static Optional<JobQueue.Factory> schedulerJobs() {
+        return scheduler().map(present -> load("DbSchedulerJobs", JobQueue.Factory.class));
+    }
+
     /** Returns fanout's Spring annotation, if Modulith is on the class path. It runs only in the group {@code handlers}. */
     static Optional<Contender> annotation() {
         if (Peers.class.getResource("/org/springframework/modulith/events/ApplicationModuleListener.class") == null) {

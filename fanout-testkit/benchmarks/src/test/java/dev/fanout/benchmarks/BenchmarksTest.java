@@ -100,6 +100,8 @@ class BenchmarksTest {
                         "isolation.p99",
                         "delay.idle",
                         "delay.heap",
+                        "jobs.drain.fanout",
+                        "jobs.p50.hand",
                         "queue.rate",
                         "queue.ratio",
                         "queue.actor",

@@ -83,6 +83,8 @@ class StatementFilesTest {
                 "track-statements",
                 "hand-create-tables",
                 "hand-create-jobs",
+                "jobs-create-orders",
+                "jobs-create-table",
                 "create-hot",
                 "model-create",
                 "documents-create-tables",

@@ -1,0 +1,2 @@
+-- Counts the items that wait in fanout's queues.
+select count(*) from fanout.queue_item

@@ -1,0 +1,3 @@
+-- Inserts the application's row.
+-- Parameters: 1 id
+insert into job_order (id) values (?)

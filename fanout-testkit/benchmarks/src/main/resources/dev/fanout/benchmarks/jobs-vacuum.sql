@@ -1,0 +1,2 @@
+-- Removes the dead rows of a drain, and updates the statistics.
+vacuum analyze
