@@ -38,11 +38,13 @@ END,
     filter        jsonb not null, -- in words
     function      text, -- the registered function that events must pass too
     config        jsonb, -- what that is made from
+    paused        boolean not null default false,
     PRIMARY KEY (no),
     UNIQUE (no, tenant),
     FOREIGN KEY (queue) REFERENCES fanout.queue(no),
     CHECK (policy = ANY (ARRAY['FIFO'::text, 'LIFO'::text, 'RANDOM'::text]))
 );
+CREATE INDEX queue_instance_active ON fanout.queue_instance USING btree (queue, no) WHERE removed_at IS NULL AND NOT paused;
 CREATE INDEX queue_instance_function ON fanout.queue_instance USING btree (queue, function) WHERE removed_at IS NULL AND function IS NOT NULL;
 CREATE INDEX queue_instance_removed ON fanout.queue_instance USING btree (removed_at) WHERE removed_at IS NOT NULL;
 CREATE TRIGGER check_queue_change BEFORE INSERT OR UPDATE OF change ON fanout.queue_instance FOR EACH ROW EXECUTE FUNCTION fanout.check_queue_change();
@@ -205,6 +207,7 @@ create table fanout.queue_held (
     cause             text,
     scheduled_retries integer not null default 0,
     retryable_attempt integer,
+    urgent_attempt    integer,
     PRIMARY KEY (instance, no),
     FOREIGN KEY (entity_no, tenant) REFERENCES fanout.entity(no, tenant),
     FOREIGN KEY (instance, tenant) REFERENCES fanout.queue_instance(no, tenant) ON DELETE CASCADE,
@@ -568,13 +571,14 @@ AS $function$
     select p_item.held_at < now() - p_age and p_item.failures = 0 and p_item.cause <> 'deferred by the handler' and p_item.attempts < 32
 $function$;
 
--- function claim_instance (V39)
+-- function claim_instance (V39, V50)
 -- Claims items of one instance in any state. It replaces claim_line, and follows the same protocol.
 -- p_attempts: the number of failures that make an item dead · p_age: see may_retry_early; null for due items only
 -- p_kind: ANY; FIRST for items without a cause; RETRY for items with a cause, except suspects; SUSPECT for RETRY and one suspect.
 -- A suspect is an item whose lease has expired repeatedly, so it may be killing the process.
 -- Returns nothing while another claim reads the instance. MUST NOT wait for any row: the caller holds rows of other instances, and a
 -- transaction that settles items of several instances would deadlock with it.
+-- As in V39, with a probe for each item.
 CREATE OR REPLACE FUNCTION fanout.claim_instance(p_instance bigint, p_most integer, p_lease interval, p_attempts integer, p_kind text, p_age interval, OUT instance bigint, OUT no bigint, OUT attempt integer, OUT entity_no bigint, OUT version bigint, OUT failures integer, OUT suspect boolean, OUT early interval)
  RETURNS SETOF record
  LANGUAGE plpgsql
@@ -606,11 +610,10 @@ begin
     with over as (
         delete from fanout.queue_item q
          where q.ctid = any (array(
-               select l.ctid from fanout.queue_item l
-                where l.instance = p_instance
-                  and l.no = any (array(select t.no from unnest(v_flight.items) with ordinality t (no, nth)
-                                         where coalesce(v_flight.until[t.nth], v_flight.until[1]) <= now()))
-                  for update skip locked))
+               select k.ctid from unnest(v_flight.items) with ordinality t (no, nth)
+                cross join lateral (select l.ctid from fanout.queue_item l
+                                     where l.instance = p_instance and l.no = t.no for update skip locked) k
+                where coalesce(v_flight.until[t.nth], v_flight.until[1]) <= now()))
         returning q.*)
     insert into fanout.queue_held (instance, no, entity_no, version, enqueued_at, due_at, attempts, failures, state, tenant, cause)
     select o.instance, o.no, o.entity_no, o.version, o.enqueued_at, case when p_attempts > 1 then now() end, 1, 1,
@@ -632,7 +635,7 @@ begin
     end if;
 
     select coalesce(pg_catalog.array_agg(q.entity_no), '{}') into v_busy
-      from fanout.queue_item q where q.instance = p_instance and q.no = any (v_flight.items);
+      from fanout.items_by_number(p_instance, v_flight.items) q;
     v_room := least(p_most, v_line.in_flight - pg_catalog.cardinality(v_busy)
         - (select count(*) from fanout.queue_held h where h.instance = p_instance and h.state = 'IN_FLIGHT'));
     if v_room <= 0 then
@@ -684,8 +687,8 @@ begin
                for no key update skip locked
         ), gone as (
             delete from fanout.queue_item q
-             where q.instance = p_instance
-               and q.no = any (array(select l.no from line l where l.entity_no in (select f.entity_no from first f)))
+             where q.ctid = any (array(select i.place from fanout.items_by_number(p_instance,
+                   array(select l.no from line l where l.entity_no in (select f.entity_no from first f))) i))
             returning q.*
         )
         insert into fanout.queue_held (instance, no, entity_no, version, enqueued_at, attempts, failures, state, tenant)
@@ -717,7 +720,7 @@ begin
         ), flies as (
             select t.no, coalesce(v_flight.until[t.nth], v_flight.until[1]) as until
               from unnest(v_flight.items) with ordinality t (no, nth)
-             where exists (select from fanout.queue_item q where q.instance = p_instance and q.no = t.no)
+             where exists (select from fanout.queue_item q where q.instance = p_instance and q.no = t.no offset 0)
             union all
             select f.no, now() + p_lease from free f
         ), added as (

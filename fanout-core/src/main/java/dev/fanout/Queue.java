@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -155,6 +156,26 @@ public interface Queue {
             Objects.requireNonNull(diedAt, "diedAt");
         }
     }
+
+    /**
+     * Says why an instance's items wait.
+     *
+     * @param tenant the instance's tenant
+     * @param instance the instance's id
+     * @param paused whether the instance is {@linkplain #pause(String, String) paused}
+     * @param retrying the number of items that have failed or were deferred, and are not dead
+     * @param lastFailure the latest failure of those items; null if there are none
+     * @param failedAt its time, by the database's clock; null if there is none
+     * @param nextRetryAt when the first of them is due; null if none waits. A consumer that backs off calls it later
+     */
+    record InstanceStatus(
+            String tenant,
+            String instance,
+            boolean paused,
+            long retrying,
+            @Nullable String lastFailure,
+            @Nullable Instant failedAt,
+            @Nullable Instant nextRetryAt) {}
 
     /** {@return the name of the queue's child} */
     String name();
@@ -459,5 +480,142 @@ public interface Queue {
      */
     default List<String> tenants(String after, int limit) {
         throw new UnsupportedOperationException("this implementation cannot list tenants");
+    }
+
+    /**
+     * Pauses an instance until it is resumed, also across restarts. Its events are still enqueued, but no claim takes them, and
+     * consumers start no further call after at most five seconds.
+     *
+     * @param tenant the instance's tenant
+     * @param instance the instance's id
+     * @return false if it was paused already, or does not exist
+     */
+    default boolean pause(String tenant, String instance) {
+        throw new UnsupportedOperationException("this implementation cannot pause instances");
+    }
+
+    /**
+     * Calls {@link #pause(String, String)} for the default tenant.
+     *
+     * @param instance the instance's id
+     * @return false if it was paused already, or does not exist
+     */
+    default boolean pause(String instance) {
+        return pause(EntityRef.DEFAULT_TENANT, instance);
+    }
+
+    /**
+     * Resumes a paused instance. Consumers in other processes notice that within their poll interval.
+     *
+     * @param tenant the instance's tenant
+     * @param instance the instance's id
+     * @return false if it was not paused, or does not exist
+     */
+    default boolean resume(String tenant, String instance) {
+        throw new UnsupportedOperationException("this implementation cannot pause instances");
+    }
+
+    /**
+     * Calls {@link #resume(String, String)} for the default tenant.
+     *
+     * @param instance the instance's id
+     * @return false if it was not paused, or does not exist
+     */
+    default boolean resume(String instance) {
+        return resume(EntityRef.DEFAULT_TENANT, instance);
+    }
+
+    /**
+     * Retries an instance's failed and deferred items at once, without the backoff. It does not requeue dead items.
+     *
+     * @param tenant the instance's tenant
+     * @param instance the instance's id
+     * @return the number of items that waited for a retry
+     */
+    default long retryNow(String tenant, String instance) {
+        throw new UnsupportedOperationException("this implementation cannot retry instances");
+    }
+
+    /**
+     * Calls {@link #retryNow(String, String)} for the default tenant.
+     *
+     * @param instance the instance's id
+     * @return the number of items that waited for a retry
+     */
+    default long retryNow(String instance) {
+        return retryNow(EntityRef.DEFAULT_TENANT, instance);
+    }
+
+    /**
+     * Reads whether an instance is paused, its last failure and its next retry.
+     *
+     * @param tenant the instance's tenant
+     * @param instance the instance's id
+     * @return empty if there is no such instance
+     */
+    default Optional<InstanceStatus> status(String tenant, String instance) {
+        throw new UnsupportedOperationException("this implementation cannot describe instances");
+    }
+
+    /**
+     * Calls {@link #status(String, String)} for the default tenant.
+     *
+     * @param instance the instance's id
+     * @return empty if there is no such instance
+     */
+    default Optional<InstanceStatus> status(String instance) {
+        return status(EntityRef.DEFAULT_TENANT, instance);
+    }
+
+    /**
+     * Lists the instances of all tenants whose items are being retried.
+     *
+     * @param limit the maximum number of results, 1 or more
+     * @return the instances, ordered by tenant and id
+     * @throws IllegalArgumentException if the limit is not positive
+     */
+    default List<InstanceStatus> failing(int limit) {
+        throw new UnsupportedOperationException("this implementation cannot describe instances");
+    }
+
+    /**
+     * Lists the paused instances of all tenants.
+     *
+     * @param limit the maximum number of results, 1 or more
+     * @return the instances, ordered by tenant and id
+     * @throws IllegalArgumentException if the limit is not positive
+     */
+    default List<InstanceStatus> paused(int limit) {
+        throw new UnsupportedOperationException("this implementation cannot describe instances");
+    }
+
+    /**
+     * Lists the dead items of all instances of all tenants.
+     *
+     * @param limit the maximum number of results, 1 or more
+     * @return the items, ordered by tenant, instance and the time of their last failure
+     * @throws IllegalArgumentException if the limit is not positive
+     */
+    default List<Dead> allDead(int limit) {
+        throw new UnsupportedOperationException("this implementation cannot list all dead items");
+    }
+
+    /**
+     * Requeues the dead items of all instances of all tenants, one instance after another.
+     *
+     * @return the number of requeued items
+     */
+    default long requeueAll() {
+        throw new UnsupportedOperationException("this implementation cannot requeue all dead items");
+    }
+
+    /**
+     * Acts as {@link #requeueAll()} on the items that became dead up to a time.
+     *
+     * @param until a time by the {@linkplain Inspector#databaseTime() database's clock}
+     * @return the number of requeued items
+     */
+    default long requeueAllUntil(Instant until) {
+        throw new UnsupportedOperationException("this implementation cannot requeue all dead items");
     }
 }

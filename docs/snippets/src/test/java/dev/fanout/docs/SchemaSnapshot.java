@@ -69,7 +69,7 @@ final class SchemaSnapshot {
         return switch (name) {
             case "outbox_relay_projections", "stable_plans", "cheap_publication", "cheaper_appends" -> "core";
             case "timeline_fallback", "sequence_check", "read_only_replication" -> "restores";
-            case "claims", "selective_claims" -> "queues";
+            case "claims", "selective_claims", "paused_instances", "item_probes" -> "queues";
             case "operator_requests" -> "rebuild";
             case "erasure_recipients" -> "erasure";
             case "views", "problems", "table_sizes", "replication_and_upgrades" -> "monitoring";

@@ -21,10 +21,13 @@ import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.spi.Attachments;
+import dev.fanout.spi.Claims.Line;
 import dev.fanout.spi.Parked.Wish;
 import dev.fanout.spi.Queues;
 import dev.fanout.spi.Queues.Registration;
 import dev.fanout.spi.internal.BoundedUnparking;
+import dev.fanout.spi.internal.InstanceControls;
+import dev.fanout.spi.internal.InstanceControls.Selection;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -33,6 +36,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Implements {@link Queue} on an engine's store. */
@@ -323,6 +327,86 @@ public final class DefaultQueue implements Queue {
                 .depths(name, EntityRef.checkTenant(tenant), Optional.empty(), checkLimit(limit));
         checkKnown(depths);
         return depths;
+    }
+
+    @Override
+    public boolean pause(String tenant, String instance) {
+        return control(tenant, instance, line -> controls().pause(line.no(), true))
+                .orElse(false);
+    }
+
+    @Override
+    public boolean resume(String tenant, String instance) {
+        return control(tenant, instance, line -> controls().pause(line.no(), false))
+                .orElse(false);
+    }
+
+    @Override
+    public long retryNow(String tenant, String instance) {
+        return control(tenant, instance, line -> controls().retryNow(line.no())).orElse(0L);
+    }
+
+    private <R> Optional<R> control(String tenant, String instance, Function<Line, R> change) {
+        InstanceSpec named = named(tenant, instance);
+        Optional<Line> line = engine.requireOpen().claims().line(name, named.tenant(), named.id());
+        checkKnown(line.stream().toList());
+        Optional<R> result = line.map(change);
+        line.ifPresent(itemClaimer()::changed);
+        return result;
+    }
+
+    @Override
+    public Optional<InstanceStatus> status(String tenant, String instance) {
+        InstanceSpec named = named(tenant, instance);
+        Optional<InstanceStatus> status = controls().status(name, named.tenant(), named.id());
+        checkKnown(status.stream().toList());
+        return status;
+    }
+
+    @Override
+    public List<InstanceStatus> failing(int limit) {
+        return statuses(Selection.FAILING, limit);
+    }
+
+    @Override
+    public List<InstanceStatus> paused(int limit) {
+        return statuses(Selection.PAUSED, limit);
+    }
+
+    @Override
+    public List<Dead> allDead(int limit) {
+        return statuses(Selection.WITH_DEAD_ITEMS, limit).stream()
+                .flatMap(one -> dead(one.tenant(), one.instance(), limit).stream())
+                .limit(limit)
+                .toList();
+    }
+
+    @Override
+    public long requeueAll() {
+        return statuses(Selection.WITH_DEAD_ITEMS, Integer.MAX_VALUE).stream()
+                .mapToLong(one -> requeue(one.tenant(), one.instance()))
+                .sum();
+    }
+
+    @Override
+    public long requeueAllUntil(Instant until) {
+        Objects.requireNonNull(until, "until");
+        return statuses(Selection.WITH_DEAD_ITEMS, Integer.MAX_VALUE).stream()
+                .mapToLong(one -> requeueUntil(one.tenant(), one.instance(), until))
+                .sum();
+    }
+
+    private List<InstanceStatus> statuses(Selection selection, int limit) {
+        List<InstanceStatus> found = controls().statuses(name, selection, checkLimit(limit));
+        checkKnown(found);
+        return found;
+    }
+
+    private InstanceControls controls() {
+        return engine.requireOpen()
+                .extension(InstanceControls.class)
+                .orElseThrow(() ->
+                        new UnsupportedOperationException("this store cannot pause, retry or describe instances"));
     }
 
     /** Validates a tenant and an instance id. */

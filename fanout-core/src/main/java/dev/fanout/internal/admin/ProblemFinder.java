@@ -50,6 +50,7 @@ final class ProblemFinder {
             ProblemKind.LOST_RECORDS,
             ProblemKind.NEEDS_REBUILD,
             ProblemKind.QUEUE_FILTER_FAILING,
+            ProblemKind.QUEUE_INSTANCES_FAILING,
             ProblemKind.QUEUE_ITEMS_STALLED,
             ProblemKind.PARKED_EVENTS,
             ProblemKind.DEAD_QUEUE_ITEMS);

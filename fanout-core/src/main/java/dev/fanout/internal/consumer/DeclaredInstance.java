@@ -23,6 +23,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
@@ -59,6 +60,13 @@ final class DeclaredInstance {
     /** The types of the items that this process has made dead, because no release handles them. */
     private final Set<String> unhandledTypes = new TreeSet<>();
 
+    /** The change number at which each tenant's copy was found to equal the template. */
+    private final Map<String, Long> current = new HashMap<>();
+
+    /** The stored options of the declared tenant's instance, which may be those of another release. */
+    private InstanceSpec template;
+
+    private long templateChange;
     private long knownChange;
     private boolean declared;
     /** The stored filter that this process found. */
@@ -69,7 +77,8 @@ final class DeclaredInstance {
     private @Nullable Stored tooWide;
     private long tooWideSince;
 
-    private record Stored(long change, Filter filter) {}
+    private record Stored(
+            long change, Filter filter, @Nullable String config) {}
 
     DeclaredInstance(
             String queue,
@@ -86,6 +95,7 @@ final class DeclaredInstance {
         this.settings = settings;
         this.nodes = nodes;
         this.found = spec.filter();
+        this.template = spec;
     }
 
     String capability() {
@@ -108,9 +118,9 @@ final class DeclaredInstance {
     }
 
     private boolean isStored(InstanceSpec wanted) {
-        return store.queues().list(queue, spec.tenant(), PAGE).stream()
-                .map(Queue.Instance::spec)
-                .anyMatch(one -> one.equals(withStart(wanted, one.start())));
+        return read(spec.tenant())
+                .filter(one -> one.equals(forTenant(wanted, spec.tenant(), one.start())))
+                .isPresent();
     }
 
     /** Widens or narrows the stored filter. Leaves an instance that was removed. */
@@ -168,19 +178,39 @@ final class DeclaredInstance {
 
     private synchronized void copyTemplate(List<String> tenants) {
         Stored now = refresh();
-        Stored template = now == null ? new Stored(0, spec.filter()) : now;
+        if (now == null || now.change() != templateChange) {
+            template = read(spec.tenant())
+                    .orElseGet(() -> copy(spec.tenant(), spec.filter()).spec());
+            templateChange = now == null ? 0 : now.change();
+            current.clear();
+        }
         List<Registration> copies = new ArrayList<>();
         for (String tenant : tenants) {
             Stored copy = stored.get(tenant);
-            if (copy == null
-                    || copy.change() < template.change()
-                    || !copy.filter().equals(template.filter())) {
-                copies.add(copy(tenant, template.filter()));
+            if (copy != null && (tenant.equals(spec.tenant()) || copy.change() == current.getOrDefault(tenant, 0L))) {
+                continue;
+            }
+            // A change number proves nothing: a process of an earlier release may have written its own options later.
+            InstanceSpec wanted = forTenant(template, tenant, startOf(tenant));
+            if (copy != null
+                    && read(tenant)
+                            .filter(one -> one.equals(forTenant(wanted, tenant, one.start())))
+                            .isPresent()) {
+                current.put(tenant, copy.change());
+            } else {
+                copies.add(new Registration(wanted, now == null ? registration.config() : now.config()));
             }
         }
         if (!copies.isEmpty()) {
             store.queues().register(queue, copies);
         }
+    }
+
+    private Optional<InstanceSpec> read(String tenant) {
+        return store.queues().list(queue, tenant, PAGE).stream()
+                .map(Queue.Instance::spec)
+                .filter(one -> one.id().equals(spec.id()))
+                .findFirst();
     }
 
     /**
@@ -249,6 +279,7 @@ final class DeclaredInstance {
     synchronized void invalidate() {
         stored.clear();
         knownChange = 0;
+        templateChange = 0;
     }
 
     /** Reads the changes, with one index probe if there are none. Returns the declared tenant's instance. */
@@ -272,7 +303,7 @@ final class DeclaredInstance {
             return;
         }
         Filter filter = Filter.parse(one.filter());
-        stored.put(one.tenant(), new Stored(one.change(), filter));
+        stored.put(one.tenant(), new Stored(one.change(), filter, one.config()));
         if (declared && !Filters.covers(Filters.union(found, spec.filter()), filter)) {
             writtenLater.add(filter);
         }
@@ -285,9 +316,6 @@ final class DeclaredInstance {
     }
 
     private Registration copy(String tenant, Filter filter) {
-        // A start time would be refused once retention has passed it, and a later tenant has no earlier events.
-        boolean atTail =
-                spec.start() instanceof InstanceSpec.Start.Since && (declared || !tenant.equals(spec.tenant()));
         return new Registration(
                 new InstanceSpec(
                         tenant,
@@ -298,13 +326,20 @@ final class DeclaredInstance {
                         filter,
                         spec.function(),
                         spec.config(),
-                        atTail ? new InstanceSpec.Start.Tail() : spec.start()),
+                        startOf(tenant)),
                 registration.config());
     }
 
-    private static InstanceSpec withStart(InstanceSpec spec, InstanceSpec.Start start) {
+    /** A start time would be refused once retention has passed it, and a later tenant has no earlier events. */
+    private InstanceSpec.Start startOf(String tenant) {
+        boolean atTail =
+                spec.start() instanceof InstanceSpec.Start.Since && (declared || !tenant.equals(spec.tenant()));
+        return atTail ? new InstanceSpec.Start.Tail() : spec.start();
+    }
+
+    private static InstanceSpec forTenant(InstanceSpec spec, String tenant, InstanceSpec.Start start) {
         return new InstanceSpec(
-                spec.tenant(),
+                tenant,
                 spec.id(),
                 spec.policy(),
                 spec.inFlight(),

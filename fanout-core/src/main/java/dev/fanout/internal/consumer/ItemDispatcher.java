@@ -37,8 +37,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs the handler on platform threads, concurrently across entities and sequentially within an entity. Thread-safe.
  * <p>It keeps the {@link CallBudget}. A retry is claimed only on its turn, and then takes the next free thread.
- * <p>If most items belong to one noisy tenant, other tenants' items get priority: they take every second turn, and wait
- * for one item of the noisy tenant, not for all items of an entity.
+ * <p>Tenants take turns, so an item waits for one call of each other tenant, not for all items of an entity.
  * <p>An item whose lease may have expired is never started, because another consumer may have handled it and its
  * successors. Waiting items are released when all threads are in long calls, because other consumers may be idle.
  *
@@ -58,17 +57,21 @@ final class ItemDispatcher {
 
     private static final int MAX_RETRIES_AHEAD = 100;
 
+    /** While fewer tenants have items waiting here, others need not wait for the next claim. */
+    private static final int FEW_TENANTS = 8;
+
     private final CallBudget budget;
     private final ItemFailures failures;
+    private final FailingInstances failing;
     private final Platform platform;
     private final Handler handler;
     private final int concurrency;
-    private final Predicate<Item> isOwn;
+    private final Predicate<Item> mayStart;
     private final LongConsumer callTimes;
     private final PoolLimiter.Caller pool;
     private final Runnable done;
-    private final Deque<List<ClaimedItem>> waiting = new ArrayDeque<>();
-    private final Deque<List<ClaimedItem>> prioritized = new ArrayDeque<>();
+    private final TenantTurns<List<ClaimedItem>> waiting =
+            new TenantTurns<>(chain -> chain.get(0).tenant());
     private final Deque<List<ClaimedItem>> retries = new ArrayDeque<>();
     private final Set<Claim> requeued = new HashSet<>();
 
@@ -78,8 +81,6 @@ final class ItemDispatcher {
     private int working;
     private boolean ending;
     private volatile boolean gaveWay;
-    private @Nullable String noisyTenant;
-    private boolean lastWasPrioritized;
     private long lastBegun;
     private long lastCallNanos;
     private @Nullable Line failedLine;
@@ -98,7 +99,8 @@ final class ItemDispatcher {
             ConsumerSpec spec,
             Settings settings,
             ItemFailures failures,
-            Predicate<Item> isOwn,
+            FailingInstances failing,
+            Predicate<Item> mayStart,
             LongConsumer callTimes,
             PoolLimiter.Caller pool,
             Runnable done) {
@@ -107,30 +109,22 @@ final class ItemDispatcher {
         this.concurrency = spec.concurrency();
         this.budget = new CallBudget(concurrency, settings, platform.nanoTime());
         this.failures = failures;
-        this.isOwn = isOwn;
+        this.failing = failing;
+        this.mayStart = mayStart;
         this.callTimes = callTimes;
         this.pool = pool;
         this.done = done;
     }
 
-    /**
-     * Queues items for handling.
-     *
-     * @param noisyTenant the noisy tenant, or null if there is none
-     */
-    void take(List<Item> items, @Nullable String noisyTenant) {
+    /** Queues items for handling. */
+    void take(List<Item> items) {
         Map<Chain, List<ClaimedItem>> chains = new LinkedHashMap<>();
         for (Item item : items) {
             ClaimedItem one = (ClaimedItem) item;
             chains.computeIfAbsent(new Chain(one.claim().line(), one.claim().entityNo()), any -> new ArrayList<>())
                     .add(one);
         }
-        start(() -> {
-            this.noisyTenant = noisyTenant;
-            chains.values()
-                    .forEach(chain ->
-                            (noisyTenant == null || isOfNoisyTenant(chain) ? waiting : prioritized).add(chain));
-        });
+        start(() -> chains.values().forEach(waiting::add));
     }
 
     /** Queues retries ahead of the other items. {@code wereDead} names the requeued ones. */
@@ -162,7 +156,7 @@ final class ItemDispatcher {
                 gaveWay = true;
                 return;
             }
-            more = Math.min(concurrency - working, waiting.size() + prioritized.size() + retries.size());
+            more = Math.min(concurrency - working, waiting.size() + retries.size());
             working += more;
             lastBegun = more > 0 ? platform.nanoTime() : lastBegun;
         }
@@ -197,10 +191,6 @@ final class ItemDispatcher {
         return failedLine != null && budget.isProbing();
     }
 
-    private boolean isOfNoisyTenant(List<ClaimedItem> chain) {
-        return chain.get(0).tenant().equals(noisyTenant);
-    }
-
     private void work() {
         for (Task task = next(); task != null; task = next()) {
             if (isProbing()) {
@@ -223,8 +213,7 @@ final class ItemDispatcher {
             return new Task(retries.removeFirst(), Turn.RETRY);
         }
         budget.started(Turn.FIRST_ATTEMPT, 1, platform.nanoTime());
-        lastWasPrioritized = !prioritized.isEmpty() && (!lastWasPrioritized || waiting.isEmpty());
-        return new Task((lastWasPrioritized ? prioritized : waiting).removeFirst(), Turn.FIRST_ATTEMPT);
+        return new Task(Objects.requireNonNull(waiting.poll(Set.of())), Turn.FIRST_ATTEMPT);
     }
 
     /**
@@ -244,7 +233,7 @@ final class ItemDispatcher {
                 reportedAt = begun;
                 done.run();
             }
-            PoolLimiter.Call call = stopped ? null : tryBegin(item);
+            PoolLimiter.Call call = stopped ? null : tryBegin(item, turn);
             if (call == null) {
                 stopped = true;
                 release(item, turn);
@@ -275,13 +264,18 @@ final class ItemDispatcher {
             verdict = failures.failed(item.line(), item.claim().no(), outcome, begun, now);
             failed = verdict != FailureVerdict.POISON;
         }
+        if (outcome instanceof Outcome.Done) {
+            failing.succeeded(item.line());
+        } else if (!outcome.acknowledged() && verdict != FailureVerdict.POISON) {
+            failing.failed(item, turn == Turn.RETRY, outcome, begun, now);
+        }
         if (turn != Turn.RETRY) {
             budget.suspectPoison(item.line().equals(failedLine));
             failedLine = failed ? item.line() : null;
         }
         handled.add(new Handled(item, outcome, verdict, lastCallNanos));
         if (failed && turn == Turn.RETRY && retries.size() > concurrency) {
-            release(retries, Turn.RETRY);
+            releaseRetries();
         }
         Evidence evidence =
                 failed ? Evidence.FAILURE : outcome instanceof Outcome.Done ? Evidence.SUCCESS : Evidence.NONE;
@@ -291,15 +285,16 @@ final class ItemDispatcher {
         }
         budget.ended(turn, 1, evidence, isFull(), begun, now);
         if (failed && turnIn(Turn.FIRST_ATTEMPT) > 0) {
-            release(waiting, Turn.FIRST_ATTEMPT);
+            releaseFirstAttempts();
         }
     }
 
     private synchronized boolean yieldToOthers(List<ClaimedItem> rest) {
-        boolean gives = pool.isLimited() || (!prioritized.isEmpty() && isOfNoisyTenant(rest));
+        boolean gives = pool.isLimited()
+                || waiting.tenants().size()
+                        > (waiting.tenants().contains(rest.get(0).tenant()) ? 1 : 0);
         if (gives) {
             waiting.addFirst(rest);
-            lastWasPrioritized = false;
         }
         return gives;
     }
@@ -325,9 +320,10 @@ final class ItemDispatcher {
         return all;
     }
 
-    private synchronized PoolLimiter.@Nullable Call tryBegin(ClaimedItem item) {
+    private synchronized PoolLimiter.@Nullable Call tryBegin(ClaimedItem item, Turn turn) {
         lastBegun = platform.nanoTime();
-        return !ending && isOwn.test(item) ? running.computeIfAbsent(item, any -> pool.begin()) : null;
+        boolean backsOff = turn != Turn.RETRY && failing.backingOff(item.line()) != null;
+        return !ending && !backsOff && mayStart.test(item) ? running.computeIfAbsent(item, any -> pool.begin()) : null;
     }
 
     /** Returns the item of a call that has run for longer than a limit. */
@@ -345,14 +341,19 @@ final class ItemDispatcher {
 
     /** Gives every item that has not started the outcome of an immediate retry. */
     synchronized void releaseWaiting() {
-        release(waiting, Turn.FIRST_ATTEMPT);
-        release(prioritized, Turn.FIRST_ATTEMPT);
-        release(retries, Turn.RETRY);
+        releaseFirstAttempts();
+        releaseRetries();
     }
 
-    private void release(Deque<List<ClaimedItem>> chains, Turn turn) {
-        chains.forEach(chain -> chain.forEach(item -> release(item, turn)));
-        chains.clear();
+    private void releaseFirstAttempts() {
+        for (List<ClaimedItem> chain = waiting.poll(Set.of()); chain != null; chain = waiting.poll(Set.of())) {
+            chain.forEach(item -> release(item, Turn.FIRST_ATTEMPT));
+        }
+    }
+
+    private void releaseRetries() {
+        retries.forEach(chain -> chain.forEach(item -> release(item, Turn.RETRY)));
+        retries.clear();
     }
 
     private synchronized void release(ClaimedItem item, Turn turn) {
@@ -370,13 +371,13 @@ final class ItemDispatcher {
      */
     synchronized long stallsIn() {
         // Releasing the few items that wait for the pool would only claim them again.
-        boolean keeps = pool.isLimited() && waiting.size() + prioritized.size() <= concurrency;
+        boolean keeps = pool.isLimited() && waiting.size() <= concurrency;
         return isIdle() || keeps ? Long.MAX_VALUE : lastBegun + LONG_CALL - platform.nanoTime();
     }
 
     /** Returns how many of the wanted items to claim now. */
     synchronized int capacity(int wanted) {
-        if (!waiting.isEmpty() || !prioritized.isEmpty() || pool.isWaiting()) {
+        if (!waiting.isEmpty() || pool.isWaiting()) {
             return 0;
         }
         return isSlow() ? concurrency - working : wanted;
@@ -392,11 +393,11 @@ final class ItemDispatcher {
     }
 
     private boolean isIdle() {
-        return waiting.isEmpty() && prioritized.isEmpty() && retries.isEmpty();
+        return waiting.isEmpty() && retries.isEmpty();
     }
 
-    /** Returns the noisy tenant, if only its items are waiting. */
-    synchronized Optional<String> onlyNoisyTenant() {
-        return prioritized.isEmpty() && !waiting.isEmpty() ? Optional.ofNullable(noisyTenant) : Optional.empty();
+    /** Returns the tenants whose items wait for a thread, if they are so few that the others should get items too. */
+    synchronized Set<String> fewWaitingTenants() {
+        return waiting.tenants().size() >= FEW_TENANTS || isSlow() ? Set.of() : Set.copyOf(waiting.tenants());
     }
 }

@@ -5,13 +5,15 @@ import dev.fanout.Queue.Item;
 import dev.fanout.Queue.Settled;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
+import dev.fanout.spi.Claims.Line;
 import dev.fanout.spi.Platform;
 import java.time.Duration;
-import java.util.HashMap;
+import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Tracks and renews the leases of the items that one consumer has claimed and not settled. Thread-safe.
@@ -30,6 +32,7 @@ final class ItemLeases implements Worker {
     private final long leaseNanos;
     private final Runnable onLeased;
     private final IdentityHashMap<Item, ItemLease> leases = new IdentityHashMap<>();
+    private final Set<Item> paused = Collections.newSetFromMap(new IdentityHashMap<>());
     private boolean renewalFailed;
 
     /** Starts before the request to the store, so that the lease expires locally first. */
@@ -85,16 +88,35 @@ final class ItemLeases implements Worker {
 
     synchronized void settled(List<ClaimedItem> items) {
         items.forEach(leases::remove);
+        items.forEach(paused::remove);
+    }
+
+    /** Returns the instances of the items. */
+    synchronized List<Line> lines() {
+        return leases.keySet().stream()
+                .map(item -> ((ClaimedItem) item).line())
+                .distinct()
+                .toList();
+    }
+
+    /** Keeps the current items of some instances from starting. Their leases are still renewed, because some may be running. */
+    synchronized void pause(Predicate<Line> instances) {
+        leases.keySet().stream()
+                .filter(item -> instances.test(((ClaimedItem) item).line()))
+                .forEach(paused::add);
     }
 
     synchronized boolean isEmpty() {
         return leases.isEmpty();
     }
 
-    /** Returns whether the lease is certainly still held. */
-    synchronized boolean isOwn(Item item) {
+    /** Returns whether the lease is certainly still held, and the instance is not paused. */
+    synchronized boolean mayStart(Item item) {
         ItemLease lease = leases.get(item);
-        return lease != null && !lease.isLost() && platform.nanoTime() - lease.since() < leaseNanos;
+        return lease != null
+                && !lease.isLost()
+                && platform.nanoTime() - lease.since() < leaseNanos
+                && !paused.contains(item);
     }
 
     /** Returns the items that have used half their lease. */
@@ -117,16 +139,5 @@ final class ItemLeases implements Worker {
 
     private long renewedIn(ItemLease lease, long now) {
         return lease.isLost() ? Long.MAX_VALUE : lease.since() + leaseNanos / 2 - now;
-    }
-
-    /** Returns the tenant that has more than half of the items, or null. */
-    synchronized @Nullable String noisyTenant() {
-        Map<String, Integer> counts = new HashMap<>();
-        for (Item item : leases.keySet()) {
-            if (counts.merge(item.tenant(), 1, Integer::sum) > leases.size() / 2) {
-                return item.tenant();
-            }
-        }
-        return null;
     }
 }

@@ -5,6 +5,7 @@ import dev.fanout.ConsumerSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Queue.Item;
 import dev.fanout.Settings;
+import dev.fanout.internal.consumer.FailingInstances.Streak;
 import dev.fanout.internal.consumer.ItemDispatcher.Handled;
 import dev.fanout.spi.Claims.Claim;
 import dev.fanout.spi.Claims.Line;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +33,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>The success of an item that had failed for a while lets two others run early, so that items on a long schedule
  *       follow as soon as their target is back.
  *   <li>An instance with manually requeued items takes every second turn, starting with the next.
+ *   <li>An instance that {@linkplain FailingInstances backs off} gets its first attempts here too, in turn with its retries.
+ *   <li>Every second turn goes to the instance with the fewest failures, so that many dead ones do not delay its recovery.
  *   <li>A process runs one suspect at a time, so that an item that kills it uses up the attempts of no other.
  *   <li>Other processes see a retry only if it is due when they poll. An item that is unknown here, or keeps failing here,
  *       is therefore left to them for one poll.
@@ -48,17 +52,24 @@ final class RetryClaimer {
 
     private final ItemClaimer itemClaimer;
     private final @Nullable SelectiveClaims store;
+    private final FailingInstances failing;
     private final ConsumerSpec spec;
     private final Settings settings;
     private final Platform platform;
     private final AtomicReference<@Nullable RetryClaimer> suspectOwner;
     private final Map<Line, Instance> instances = new LinkedHashMap<>();
     private final Map<Claim, Retry> running = new HashMap<>();
+
+    /** The unsettled item of each instance that backs off. */
+    private final Map<Line, Claim> probes = new HashMap<>();
+
+    private int turns;
     private int earlyCredit;
     private long recoveredAt;
     private boolean lastWasRequeued;
 
     private static final class Instance {
+        private final Line line;
         private long dueAt;
         private long restUntil;
 
@@ -73,11 +84,16 @@ final class RetryClaimer {
         /** The rate limit held the last claim back, and will wake the consumer. */
         private boolean throttled;
 
+        /** Both matter only while the instance backs off. */
+        private boolean mayHaveFirstAttempts;
+
+        private boolean lastWasFirstAttempt;
         private boolean mayBeEarly;
         private boolean requeued;
         private int inFlightLimit = Integer.MAX_VALUE;
 
-        Instance(long dueAt, long now) {
+        Instance(Line line, long dueAt, long now) {
+            this.line = line;
             this.dueAt = dueAt;
             this.restUntil = now;
             this.blockedUntil = now;
@@ -89,12 +105,14 @@ final class RetryClaimer {
     RetryClaimer(
             ItemClaimer itemClaimer,
             @Nullable SelectiveClaims store,
+            FailingInstances failing,
             ConsumerSpec spec,
             Settings settings,
             Platform platform,
             AtomicReference<@Nullable RetryClaimer> suspectOwner) {
         this.itemClaimer = itemClaimer;
         this.store = store;
+        this.failing = failing;
         this.spec = spec;
         this.settings = settings;
         this.platform = platform;
@@ -107,8 +125,29 @@ final class RetryClaimer {
         if (store == null) {
             return itemClaimer.anyKind(lines, most, lease);
         }
+        Map<Boolean, List<Line>> backsOff =
+                lines.stream().collect(Collectors.partitioningBy(line -> failing.backingOff(line) != null));
+        List<Line> resting = backsOff.getOrDefault(true, List.of());
+        resting.forEach(this::expectFirstAttempts);
+        // Claims nothing, but shows whether an operator has asked for a retry.
+        firstAttempts(store, resting, 0, lease);
+        return firstAttempts(store, backsOff.getOrDefault(false, List.of()), most, lease);
+    }
+
+    private void expectFirstAttempts(Line line) {
+        due(line, settings.retryBackoffCap());
+        instances.computeIfPresent(line, (same, instance) -> {
+            instance.mayHaveFirstAttempts = true;
+            return instance;
+        });
+    }
+
+    private List<Claim> firstAttempts(SelectiveClaims from, List<Line> lines, int most, Duration lease) {
+        if (lines.isEmpty()) {
+            return List.of();
+        }
         Claimed claimed =
-                store.claim(ItemClaimer.numbers(lines), most, lease, settings.attempts(), ClaimKind.FIRST, null);
+                from.claim(ItemClaimer.numbers(lines), most, lease, settings.attempts(), ClaimKind.FIRST, null);
         for (Line line : lines) {
             due(line, claimed.nextRetries().get(line.no()));
             Instance instance = instances.get(line);
@@ -123,7 +162,7 @@ final class RetryClaimer {
         long now = platform.nanoTime();
         if (store != null && after != null) {
             long dueAt = now + after.toNanos();
-            Instance instance = instances.computeIfAbsent(line, any -> new Instance(dueAt, now));
+            Instance instance = instances.computeIfAbsent(line, any -> new Instance(line, dueAt, now));
             instance.dueAt = dueAt - instance.dueAt < 0 ? dueAt : instance.dueAt;
             if (instances.size() > MAX_INSTANCES) {
                 instances.remove(instances.keySet().iterator().next());
@@ -148,6 +187,14 @@ final class RetryClaimer {
         } else if (!instance.requeued && Math.max(due, 0) >= instance.yieldFrom - now) {
             due = Math.max(due, instance.yieldUntil - now);
         }
+        Streak streak = failing.backingOff(instance.line);
+        if (streak != null && !instance.requeued) {
+            due = probes.containsKey(instance.line)
+                    ? Long.MAX_VALUE
+                    : Math.max(instance.mayHaveFirstAttempts ? 0 : due, streak.restUntil() - now);
+        } else if (streak != null && instance.mayHaveFirstAttempts) {
+            due = 0;
+        }
         return Math.max(due, Math.max(instance.restUntil - now, instance.blockedUntil - now));
     }
 
@@ -160,23 +207,45 @@ final class RetryClaimer {
     /** Claims retries of the next instance that has some. */
     List<Item> claim(int most) {
         long now = platform.nanoTime();
-        List<Map.Entry<Line, Instance>> due = instances.entrySet().stream()
-                .filter(entry -> dueIn(entry.getValue(), now) <= 0)
-                .sorted(Comparator.comparing(entry -> lastWasRequeued || !entry.getValue().requeued))
+        List<Instance> due = instances.values().stream()
+                .filter(instance -> dueIn(instance, now) <= 0)
+                .sorted(Comparator.comparing((Instance instance) -> lastWasRequeued || !instance.requeued)
+                        .thenComparingInt(instance -> turns % 2 == 0 ? 0 : failing.calls(instance.line)))
                 .limit(RoundRobinInstanceSelector.SINGLE)
-                .map(entry -> Map.entry(entry.getKey(), entry.getValue()))
                 .toList();
-        for (Map.Entry<Line, Instance> entry : due) {
-            Line line = entry.getKey();
-            boolean exists = itemClaimer.exists(line);
-            instances.remove(line);
-            lastWasRequeued = entry.getValue().requeued;
-            List<Item> items = exists && store != null ? claim(store, line, entry.getValue(), most) : List.of();
+        for (Instance instance : due) {
+            boolean exists = itemClaimer.exists(instance.line);
+            instances.remove(instance.line);
+            lastWasRequeued = instance.requeued;
+            List<Item> items = !exists || store == null
+                    ? List.of()
+                    : failing.backingOff(instance.line) == null
+                            ? claim(store, instance.line, instance, most)
+                            : probe(store, instance);
             if (!items.isEmpty()) {
+                turns++;
                 return items;
             }
         }
         return List.of();
+    }
+
+    /** Claims one item of an instance that backs off. First attempts and retries alternate, because either may be poison. */
+    private List<Item> probe(SelectiveClaims from, Instance instance) {
+        Line line = instance.line;
+        instances.put(line, instance);
+        boolean retryIsNext =
+                (instance.lastWasFirstAttempt || instance.requeued) && instance.dueAt - platform.nanoTime() <= 0;
+        List<Item> items = List.of();
+        if (instance.mayHaveFirstAttempts && !retryIsNext) {
+            items = itemClaimer.claimSingly(
+                    line, 1, spec.lease(), (lines, one, lease) -> firstAttempts(from, lines, one, lease));
+            instance.mayHaveFirstAttempts = false;
+        }
+        instance.lastWasFirstAttempt = !items.isEmpty();
+        items = items.isEmpty() ? claim(from, line, instance, 1) : items;
+        items.forEach(item -> probes.put(line, ((ClaimedItem) item).claim()));
+        return items;
     }
 
     private List<Item> claim(SelectiveClaims from, Line line, Instance instance, int most) {
@@ -195,7 +264,8 @@ final class RetryClaimer {
                 reschedule(line, instance, claimed.nextRetries().get(line.no()), age != null, found.isEmpty());
                 return claimed.claims();
             });
-            if (instance.throttled && !itemClaimer.hasItems(List.of(line))) {
+            if (instance.throttled
+                    && itemClaimer.withWaitingItems(List.of(line)).isEmpty()) {
                 instances.remove(line);
             }
             for (Item item : items) {
@@ -248,6 +318,10 @@ final class RetryClaimer {
         long now = platform.nanoTime();
         if (after != null) {
             due(item.line(), after);
+        }
+        probes.remove(item.line(), item.claim());
+        if (failing.backingOff(item.line()) != null) {
+            expectFirstAttempts(item.line());
         }
         Instance instance = instances.get(item.line());
         if (instance != null) {

@@ -117,6 +117,13 @@ public record FailurePolicy(
         return schedule.isEmpty() && (category == Category.LISTED || (category == Category.TRANSIENT && retriesByRule));
     }
 
+    /** Returns whether a queue item waits for the declared intervals in its place, instead of as a dead item. */
+    public boolean keepsItemOnSchedule(Outcome failure) {
+        return !schedule.isEmpty()
+                && suggestsOutage(failure)
+                && (retriesByRule || classify(failure) == Category.LISTED);
+    }
+
     /** Returns the state of an event with what the failure itself shows. The caller adds what it knows of other events. */
     FailureState stateOf(Outcome failure, int attempts, int counted) {
         return new FailureState(attempts, counted, Set.of())

@@ -176,6 +176,11 @@ public final class ItemFailures {
         return FailurePolicy.pausesPartition(failure) || policy.get().isTransient(failure);
     }
 
+    /** Returns whether a failure is typical of a target that is down, or the handler has declared it as such. */
+    public boolean suggestsOutage(Outcome failure) {
+        return FailurePolicy.isOutage(failure) || policy.get().suggestsOutage(failure);
+    }
+
     /** Returns the text to store for a failure. */
     public String explain(Outcome failure) {
         return policy.get().explain(failure);

@@ -44,7 +44,7 @@ public interface SelectiveClaims {
      * @param retries describes each of the claims, unless they are first attempts
      * @param nextRetries the time until the next retry can be claimed, for each instance that has one
      * @param inFlightLimits the in-flight limit of each instance
-     * @param requeued the instances whose next retry is the first call after a manual requeue
+     * @param requeued the instances whose next retry is the first call after a manual requeue or retry
      */
     record Claimed(
             List<Claim> claims,

@@ -7,6 +7,7 @@ import dev.fanout.internal.consumer.RoundRobinInstanceSelector.ClaimMode;
 import dev.fanout.spi.Claims.Claim;
 import dev.fanout.spi.Claims.Line;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -21,43 +22,44 @@ class RoundRobinInstanceSelectorTest {
     @Test
     void a_line_that_was_only_empty_is_claimed_from_like_a_plain_one_once_more() {
         instanceSelector.found(List.of(A, B));
-        instanceSelector.claimed(instanceSelector.next(ClaimMode.BULK, 10), List.of(), false, ClaimMode.BULK);
+        instanceSelector.claimed(instanceSelector.next(ClaimMode.BULK, 10, Set.of()), List.of(), false, ClaimMode.BULK);
 
-        List<Line> odd = instanceSelector.next(ClaimMode.BULK_RETRY, 10);
+        List<Line> odd = instanceSelector.next(ClaimMode.BULK_RETRY, 10, Set.of());
         assertThat(odd).containsExactlyInAnyOrder(A, B);
         instanceSelector.claimed(odd, List.of(item(A)), false, ClaimMode.BULK_RETRY);
 
-        assertThat(instanceSelector.next(ClaimMode.SINGLE, 10))
+        assertThat(instanceSelector.next(ClaimMode.SINGLE, 10, Set.of()))
                 .as("what gave nothing")
                 .containsExactly(B);
         instanceSelector.settled(A);
-        assertThat(instanceSelector.next(ClaimMode.BULK, 10)).containsExactly(A);
+        assertThat(instanceSelector.next(ClaimMode.BULK, 10, Set.of())).containsExactly(A);
     }
 
     @Test
     void a_line_that_gives_nothing_is_looked_at_by_itself_however_much_others_give() {
         instanceSelector.found(List.of(A, B, C));
-        instanceSelector.claimed(instanceSelector.next(ClaimMode.BULK, 10), List.of(), false, ClaimMode.BULK);
+        instanceSelector.claimed(instanceSelector.next(ClaimMode.BULK, 10, Set.of()), List.of(), false, ClaimMode.BULK);
 
         instanceSelector.claimed(
-                instanceSelector.next(ClaimMode.BULK_RETRY, 1), List.of(item(B)), true, ClaimMode.BULK_RETRY);
+                instanceSelector.next(ClaimMode.BULK_RETRY, 1, Set.of()), List.of(item(B)), true, ClaimMode.BULK_RETRY);
         instanceSelector.claimed(
-                instanceSelector.next(ClaimMode.BULK_RETRY, 1), List.of(item(C)), true, ClaimMode.BULK_RETRY);
+                instanceSelector.next(ClaimMode.BULK_RETRY, 1, Set.of()), List.of(item(C)), true, ClaimMode.BULK_RETRY);
         instanceSelector.claimed(
-                instanceSelector.next(ClaimMode.BULK_RETRY, 1), List.of(), false, ClaimMode.BULK_RETRY);
+                instanceSelector.next(ClaimMode.BULK_RETRY, 1, Set.of()), List.of(), false, ClaimMode.BULK_RETRY);
 
-        assertThat(instanceSelector.next(ClaimMode.SINGLE, 1)).containsExactly(A);
+        assertThat(instanceSelector.next(ClaimMode.SINGLE, 1, Set.of())).containsExactly(A);
     }
 
     @Test
     void a_line_in_which_nothing_is_found_either_way_is_forgotten() {
         instanceSelector.found(List.of(A));
         for (ClaimMode claimMode : List.of(ClaimMode.BULK, ClaimMode.BULK_RETRY, ClaimMode.SINGLE)) {
-            List<Line> lines = instanceSelector.next(claimMode, 1);
+            List<Line> lines = instanceSelector.next(claimMode, 1, Set.of());
             assertThat(lines).containsExactly(A);
             instanceSelector.claimed(lines, List.of(), false, claimMode);
         }
-        assertThat(Stream.of(ClaimMode.values()).flatMap(claimMode -> instanceSelector.next(claimMode, 1).stream()))
+        assertThat(Stream.of(ClaimMode.values())
+                        .flatMap(claimMode -> instanceSelector.next(claimMode, 1, Set.of()).stream()))
                 .isEmpty();
     }
 

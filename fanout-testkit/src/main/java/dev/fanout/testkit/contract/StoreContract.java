@@ -60,6 +60,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** Pausing, retrying and describing the instances of a queue. */
+    @Nested
+    class ControllingInstances extends InstanceControlContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** The checks of idle relays and consumers. */
     @Nested
     class Idling extends IdleContract<T> {

@@ -54,6 +54,9 @@ final class ClaimTable {
     /** The attempt at which each item died of a counted failure, or at which it was requeued. */
     private final Map<ItemKey, Integer> retryableAttempts = new HashMap<>();
 
+    /** The attempt after which an operator has retried each item. */
+    private final Map<ItemKey, Integer> urgentAttempts = new HashMap<>();
+
     private final UndoLog undoLog;
     private final QueueTable queues;
 
@@ -139,6 +142,7 @@ final class ClaimTable {
             Instant now,
             @Nullable RetrySelection selection) {
         return queues.instance(instanceNo)
+                .filter(instanceRow -> !queues.isPaused(instanceNo))
                 .map(instanceRow ->
                         claim(instanceNo, instanceRow.spec(), maxItems, now.plus(lease), attempts, now, selection))
                 .orElseGet(List::of);
@@ -216,14 +220,17 @@ final class ClaimTable {
         return of(instanceNo).filter(entry -> entry.itemState() == ItemState.WAITING);
     }
 
-    /** Returns whether the next held item was requeued by hand and not claimed since. */
+    /** Returns whether the next held item was requeued or retried by hand and not claimed since. */
     boolean isRequeuedNext(long instanceNo) {
         boolean inOrder = queues.instance(instanceNo)
                 .filter(row -> row.spec().policy() == Policy.FIFO)
                 .isPresent();
         Predicate<UnsettledItem> byHand = entry -> requeued(entry)
-                .filter(since -> since.attempts() == 0 && !since.scheduled())
-                .isPresent();
+                        .filter(since -> since.attempts() == 0 && !since.scheduled())
+                        .isPresent()
+                || urgentAttempts.getOrDefault(
+                                new ItemKey(instanceNo, entry.item().no()), -1)
+                        == entry.attempts();
         return waitingItems(instanceNo)
                 .filter(entry -> !(inOrder && byHand.test(entry) && isBlocked(entry)))
                 .min(Comparator.comparing(UnsettledItem::due))
@@ -382,6 +389,7 @@ final class ClaimTable {
             undoLog.remove(unsettledItems, key);
             undoLog.remove(scheduledRetries, key);
             undoLog.remove(retryableAttempts, key);
+            undoLog.remove(urgentAttempts, key);
             releaseNext(claim.line(), claim.entityNo(), now);
         }
         return owned;
@@ -477,6 +485,7 @@ final class ClaimTable {
         undoLog.remove(unsettledItems, key);
         undoLog.remove(scheduledRetries, key);
         undoLog.remove(retryableAttempts, key);
+        undoLog.remove(urgentAttempts, key);
         queues.countDiscardedItem(listed.line());
         return true;
     }
@@ -519,6 +528,24 @@ final class ClaimTable {
     Stream<UnsettledItem> retried() {
         return unsettledItems.values().stream()
                 .filter(entry -> entry.itemState() == ItemState.WAITING || entry.itemState() == ItemState.IN_FLIGHT);
+    }
+
+    /** Returns the live items of an instance that have failed or were deferred. */
+    List<UnsettledItem> retrying(long instanceNo, Instant now) {
+        return of(instanceNo)
+                .filter(entry -> entry.itemState() == ItemState.WAITING
+                        ? !entry.cause().isEmpty() || entry.due().isAfter(now)
+                        : entry.itemState() == ItemState.IN_FLIGHT
+                                && !entry.cause().isEmpty())
+                .toList();
+    }
+
+    void retryNow(UnsettledItem entry, Instant now) {
+        undoLog.put(
+                urgentAttempts,
+                new ItemKey(entry.item().instance(), entry.item().no()),
+                entry.attempts());
+        put(entry.to(ItemState.WAITING, entry.due().isAfter(now) ? now : entry.due()));
     }
 
     /** Returns the progress of a live item since its requeue, or empty if it was never dead. */

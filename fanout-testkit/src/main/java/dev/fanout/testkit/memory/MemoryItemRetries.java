@@ -46,7 +46,7 @@ record MemoryItemRetries(MemoryDatabase database, NodeConnection nodeConnection)
                 if (requeued || (entry.attempts() >= attempts && age.compareTo(limit) >= 0)) {
                     database.queues
                             .instance(entry.item().instance())
-                            .filter(row -> !row.removed())
+                            .filter(row -> !row.removed() && !MemoryInstanceControls.isPaused(database, row))
                             .map(row -> new Stalled(
                                     row.queue(),
                                     requeued,

@@ -39,6 +39,7 @@ import dev.fanout.spi.internal.FilterHistories;
 import dev.fanout.spi.internal.GateCommits;
 import dev.fanout.spi.internal.HistoryPolicies;
 import dev.fanout.spi.internal.Inclusions;
+import dev.fanout.spi.internal.InstanceControls;
 import dev.fanout.spi.internal.InstanceProbes;
 import dev.fanout.spi.internal.ItemRetries;
 import dev.fanout.spi.internal.LogHeads;
@@ -133,6 +134,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         extensions.register(HistoryPolicies.class, history);
         extensions.register(OrderedHistory.class, new MemoryOrderedHistory(database, nodeConnection, storeConfig));
         extensions.register(InstanceProbes.class, claims);
+        extensions.register(InstanceControls.class, new MemoryInstanceControls(database, nodeConnection));
         extensions.register(SelectiveClaims.class, claims);
         extensions.register(LogHeads.class, log);
         extensions.register(LogProbes.class, log);

@@ -37,6 +37,7 @@ final class QueueTable {
     private final Map<CatchUpKey, Behind> behind = new TreeMap<>(Comparator.comparingInt(CatchUpKey::attachment)
             .thenComparing(CatchUpKey::partition)
             .thenComparing(CatchUpKey::instance));
+    private final Map<Long, Boolean> paused = new HashMap<>();
     private final Map<Long, Long> lost = new HashMap<>();
     private final Map<Long, Long> discarded = new HashMap<>();
 
@@ -163,6 +164,14 @@ final class QueueTable {
 
     void acceptLostRecords(String queue) {
         instances(queue).forEach(row -> undoLog.put(lost, row.no(), 0L));
+    }
+
+    boolean isPaused(long instance) {
+        return paused.getOrDefault(instance, false);
+    }
+
+    void pause(long instance, boolean value) {
+        undoLog.put(paused, instance, value);
     }
 
     long lost(long instance) {

@@ -10,6 +10,7 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases;
 import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.internal.InstanceProbes;
 import dev.fanout.spi.internal.SelectiveClaims;
 import java.time.Duration;
 import java.util.HashMap;
@@ -57,6 +58,7 @@ final class LateCallChecker {
             case "release" -> owners.remove(((Lease) arguments[0]).resource(), node);
             case "claim", "claimPlain" ->
                 leased(node, result instanceof SelectiveClaims.Claimed claimed ? claimed.claims() : result, List.of());
+            case "claimInBulk" -> leased(node, ((InstanceProbes.BulkClaim) result).claims(), List.of());
             case "hold" -> {
                 if (((Claims.Holding) arguments[1]).inFlight()) {
                     leased(node, arguments[0], (List<?>) result);

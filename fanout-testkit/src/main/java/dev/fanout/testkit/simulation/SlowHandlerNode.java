@@ -13,6 +13,7 @@ import dev.fanout.spi.Appends;
 import dev.fanout.spi.Claims;
 import dev.fanout.spi.Cursors;
 import dev.fanout.spi.Leases;
+import dev.fanout.spi.internal.InstanceProbes;
 import dev.fanout.spi.internal.SelectiveClaims;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -168,7 +169,10 @@ final class SlowHandlerNode {
 
         @Override
         public <E> Optional<E> extension(Class<E> type) {
-            return store.extension(type).map(found -> type == SelectiveClaims.class ? observed(type, found) : found);
+            return store.extension(type)
+                    .map(found -> type == SelectiveClaims.class || type == InstanceProbes.class
+                            ? observed(type, found)
+                            : found);
         }
 
         @Override

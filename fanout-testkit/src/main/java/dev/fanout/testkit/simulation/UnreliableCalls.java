@@ -49,6 +49,7 @@ record UnreliableCalls(Object target, Connection connection) implements Invocati
             "now",
             "of",
             "parked",
+            "paused",
             "poll",
             "read",
             "requests",

@@ -23,10 +23,12 @@ import dev.fanout.spi.Wakes;
 import dev.fanout.spi.internal.AddedRoutes;
 import dev.fanout.spi.internal.FailureFacts;
 import dev.fanout.spi.internal.Inclusions;
+import dev.fanout.spi.internal.InstanceProbes;
 import dev.fanout.spi.internal.PendingChanges;
 import dev.fanout.spi.internal.SelectiveClaims;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.spi.ForwardingStore;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -76,6 +78,10 @@ final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
             // They have a phase of their own, and their calls would likewise change the runs of pinned seeds.
             return Optional.empty();
         }
+        if (type == InstanceProbes.class) {
+            return store.extension(InstanceProbes.class)
+                    .map(probes -> type.cast(route(InstanceProbes.class, checked(probes))));
+        }
         if (type == FailureFacts.class) {
             return store.extension(FailureFacts.class).map(facts -> type.cast(withReliableReads(facts)));
         }
@@ -96,6 +102,22 @@ final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
             @Override
             public List<Failure> read(Layout.Attachment attachment) {
                 return facts.read(attachment);
+            }
+        };
+    }
+
+    private InstanceProbes checked(InstanceProbes probes) {
+        return new InstanceProbes() {
+            @Override
+            public List<Contents> contents(List<Target> targets) {
+                return probes.contents(targets);
+            }
+
+            @Override
+            public BulkClaim claimInBulk(List<Long> instances, int most, Duration lease) {
+                BulkClaim claimed = probes.claimInBulk(instances, most, lease);
+                queueChecker.claimed(instances, claimed.claims(), lease, store.claims());
+                return claimed;
             }
         };
     }

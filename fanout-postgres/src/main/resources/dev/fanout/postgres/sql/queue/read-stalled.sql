@@ -1,4 +1,4 @@
--- Sums up, per queue, the live items that have been dead, and the old items that were delivered repeatedly.
+-- Sums up, per queue, the live items that have been dead, and the old items that were delivered repeatedly. Omits what is paused.
 -- Parameters: 1 minimum deliveries · 2 minimum age without a failure · 3 minimum age with a failure (both in microseconds)
 -- Returns the queue's name, whether the items were requeued, and their number. Then the tenant, instance, age (microseconds) and
 --   cause of the oldest.
@@ -16,9 +16,10 @@ with stalled as materialized (
 select distinct on (1, 2) q.name collate "C", s.requeued, (sum(s.items) over (partition by i.queue, s.requeued))::bigint,
        i.tenant, i.id, (date_part('epoch', now() - h.enqueued_at) * 1000000)::bigint, coalesce(h.cause, '')
   from stalled s
- cross join lateral (select k.queue, k.tenant, k.id, k.removed_at from ${schema}.queue_instance k where k.no = s.instance limit 1) i
+ cross join lateral (select k.queue, k.tenant, k.id, k.removed_at, k.paused from ${schema}.queue_instance k where k.no = s.instance limit 1) i
  cross join lateral (select k.name from ${schema}.queue k where k.no = i.queue limit 1) q
  cross join lateral (select k.enqueued_at, k.cause from ${schema}.queue_held k
                       where k.instance = s.instance and k.no = s.first limit 1) h
- where i.removed_at is null
+ where i.removed_at is null and not i.paused
+   and not exists (select from ${schema}.attachment a where a.child = q.name and a.detached_at is null and a.paused)
  order by 1, 2, h.enqueued_at, s.instance

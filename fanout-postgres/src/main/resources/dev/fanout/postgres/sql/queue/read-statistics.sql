@@ -9,7 +9,7 @@
 -- The three searches cover all queues at once. If one reaches its limit, the first instances of each queue are examined too, so
 -- that a queue with many instances cannot hide a small one.
 -- An instance counts as claimed until its last lease ends, and whenever a consumer last returned one of its items
--- or waited for its rate limit.
+-- or waited for its rate limit. A paused one needs no consumer.
 with recursive request as materialized (
     select ?::integer as instances, ?::integer as items
 ), enqueued (instance, nth) as (
@@ -39,7 +39,7 @@ with recursive request as materialized (
     union all
     select d.instance, d.nth from dead d
 ), attached as materialized (
-    select a.child as name, q.no, a.no as attachment, a.stream
+    select a.child as name, q.no, a.no as attachment, a.stream, a.paused
       from ${schema}.attachment a
       left join ${schema}.queue q on q.name = a.child
      where a.kind = 'QUEUE' and a.detached_at is null
@@ -54,12 +54,13 @@ with recursive request as materialized (
     select i.queue, i.no, i.tenant, i.id, f.floor, d.held_at as died_at, d.cause,
            least(q.enqueued_at, h.enqueued_at) as oldest,
            case when least(q.enqueued_at, w.due_at, l.due_at) <= now()
+                     and not i.paused and not exists (select from attached a where a.no = i.queue and a.paused)
                 then greatest(least(q.enqueued_at, w.due_at, l.due_at), f.until, l.due_at, h.held_at, d.held_at,
                               (select s.throttled_until from ${schema}.rate_schedule s
                                 where s.child = (select a.name from attached a where a.no = i.queue) and s.scope = 'INSTANCE'
                                   and s.tenant = i.tenant and s.instance = i.id)) end as unclaimed_since
       from (select f.instance from found f union select s.no from sampled s) n
-     cross join lateral (select k.queue, k.no, k.tenant, k.id, k.removed_at from ${schema}.queue_instance k where k.no = n.instance limit 1) i
+     cross join lateral (select k.queue, k.no, k.tenant, k.id, k.removed_at, k.paused from ${schema}.queue_instance k where k.no = n.instance limit 1) i
      cross join lateral (select k.floor, (select max(u.until) from unnest(k.until) u (until)) as until
                            from ${schema}.queue_flight k where k.instance = i.no order by k.step desc limit 1) f
       left join lateral (select k.enqueued_at from ${schema}.queue_item k

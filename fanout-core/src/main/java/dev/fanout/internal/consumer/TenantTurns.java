@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.consumer;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A queue that serves tenants round-robin, and each tenant's elements in order. A new tenant precedes the one that was served
+ * last. Not thread-safe.
+ */
+final class TenantTurns<E> {
+
+    private final Function<E, String> tenantOf;
+    private final Map<String, Deque<E>> byTenant = new HashMap<>();
+    private final Deque<String> turns = new ArrayDeque<>();
+
+    /** Whether the first tenant has had its turn, and moves to the end before the next one. */
+    private boolean served;
+
+    private int size;
+
+    TenantTurns(Function<E, String> tenantOf) {
+        this.tenantOf = tenantOf;
+    }
+
+    void add(E element) {
+        elementsOf(element).addLast(element);
+    }
+
+    /** Adds an element in front of its tenant's others. */
+    void addFirst(E element) {
+        elementsOf(element).addFirst(element);
+    }
+
+    /** Returns an element whose turn went unused, so that it is the next. */
+    void putBack(E element) {
+        rotate();
+        addFirst(element);
+        turns.removeLastOccurrence(tenantOf.apply(element));
+        turns.addFirst(tenantOf.apply(element));
+    }
+
+    private Deque<E> elementsOf(E element) {
+        size++;
+        return byTenant.computeIfAbsent(tenantOf.apply(element), tenant -> {
+            turns.addLast(tenant);
+            return new ArrayDeque<>();
+        });
+    }
+
+    /** Removes the next element of a tenant that is not skipped, or returns null if there is none. */
+    @Nullable
+    E poll(Set<String> skipped) {
+        rotate();
+        for (Iterator<String> tenants = turns.iterator(); tenants.hasNext(); ) {
+            String tenant = tenants.next();
+            Deque<E> elements = byTenant.get(tenant);
+            if (elements != null && !skipped.contains(tenant)) {
+                tenants.remove();
+                served = elements.size() > 1;
+                if (served) {
+                    turns.addFirst(tenant);
+                } else {
+                    byTenant.remove(tenant);
+                }
+                size--;
+                return elements.removeFirst();
+            }
+        }
+        return null;
+    }
+
+    private void rotate() {
+        if (served) {
+            turns.addLast(turns.removeFirst());
+            served = false;
+        }
+    }
+
+    /** Returns a view of the tenants that have elements. */
+    Set<String> tenants() {
+        return byTenant.keySet();
+    }
+
+    int size() {
+        return size;
+    }
+
+    boolean isEmpty() {
+        return size == 0;
+    }
+
+    void clear() {
+        byTenant.clear();
+        turns.clear();
+        served = false;
+        size = 0;
+    }
+}
