@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -19,10 +20,14 @@ import picocli.CommandLine.Parameters;
 /** The commands for queues. */
 @Command(
         name = "queue",
-        description = "Show queue depths, list, requeue or discard dead items, and remove instances.",
+        description = "Show depths and failures, handle dead items, and pause, retry or remove instances.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
             QueueCommands.Depths.class,
+            InstanceCommands.Failing.class,
+            InstanceCommands.Pause.class,
+            InstanceCommands.Resume.class,
+            InstanceCommands.Retry.class,
             QueueCommands.Dead.class,
             QueueCommands.Requeue.class,
             QueueCommands.Discard.class,
@@ -81,7 +86,8 @@ final class QueueCommands {
         @Mixin
         TenantOption tenant = new TenantOption();
 
-        private record Row(String queue, Queue.Depth depth, Queue.Instance instance) {}
+        private record Row(
+                String queue, Queue.Depth depth, Queue.Instance instance, Optional<Queue.InstanceStatus> status) {}
 
         @Override
         public Exit run(Session session) {
@@ -92,15 +98,21 @@ final class QueueCommands {
             for (Row row : truncated ? rows.subList(0, limit) : rows) {
                 Queue.Depth depth = row.depth();
                 Optional<String> cause = Optional.ofNullable(row.instance().cause());
+                boolean paused =
+                        row.status().filter(Queue.InstanceStatus::paused).isPresent();
+                Optional<String> failure = row.status().map(Queue.InstanceStatus::lastFailure);
+                boolean retrying = failure.isPresent() && row.instance().state() == Queue.State.FLOWING;
                 table.add(
                         row.queue(),
                         depth.tenant(),
                         depth.instance(),
-                        row.instance().state(),
+                        paused
+                                ? "PAUSED"
+                                : retrying ? "RETRYING" : row.instance().state(),
                         depth.items(),
                         depth.age(),
                         depth.dead(),
-                        Text.summary(cause.orElse(""), 80));
+                        Text.summary(cause.or(() -> failure).orElse(""), 80));
                 json.add(Json.object(
                         "queue",
                         row.queue(),
@@ -117,7 +129,11 @@ final class QueueCommands {
                         "dead",
                         depth.dead(),
                         "cause",
-                        cause));
+                        cause,
+                        "paused",
+                        paused,
+                        "lastFailure",
+                        failure));
             }
             List<String> lines = table.linesOr("No instance is registered.");
             if (truncated) {
@@ -149,6 +165,9 @@ final class QueueCommands {
             List<Row> rows = new ArrayList<>();
             for (String name : queue == null ? queues(session) : List.of(queue)) {
                 Queue api = session.fanout().queue(name);
+                Map<List<String>, Queue.InstanceStatus> statuses = new HashMap<>();
+                Stream.concat(api.failing(Integer.MAX_VALUE).stream(), api.paused(Integer.MAX_VALUE).stream())
+                        .forEach(status -> statuses.put(List.of(status.tenant(), status.instance()), status));
                 for (String owner : tenant.given == null ? api.tenants("", limit + 1) : List.of(tenant.given)) {
                     if (rows.size() > limit) {
                         return rows;
@@ -158,7 +177,11 @@ final class QueueCommands {
                     for (Queue.Instance instance : api.instances(owner, limit + 1)) {
                         Queue.Depth depth = depths.get(instance.spec().id());
                         if (depth != null) {
-                            rows.add(new Row(name, depth, instance));
+                            rows.add(new Row(
+                                    name,
+                                    depth,
+                                    instance,
+                                    Optional.ofNullable(statuses.get(List.of(owner, depth.instance())))));
                         }
                     }
                 }
@@ -175,7 +198,7 @@ final class QueueCommands {
         }
     }
 
-    @Command(name = "dead", description = "List the items of an instance that have exhausted their attempts.")
+    @Command(name = "dead", description = "List the items that have exhausted their attempts.")
     static final class Dead implements Action {
         @Parameters(index = "0", paramLabel = "QUEUE", description = "The queue.")
         String queue = "";
@@ -184,7 +207,7 @@ final class QueueCommands {
                 index = "1",
                 arity = "0..1",
                 paramLabel = "INSTANCE",
-                description = "The instance's id. Default: the only instance with dead items.")
+                description = "The instance's id. Default: all instances of all tenants, or of --tenant.")
         @Nullable
         String instance;
 
@@ -201,47 +224,26 @@ final class QueueCommands {
         @Option(names = "--payloads", description = "Include the payloads.")
         boolean payloads;
 
-        private InstanceArguments select(Session session) {
-            InstanceArguments named = new InstanceArguments();
-            named.queue = queue;
-            named.tenant = tenantOption;
-            if (instance != null) {
-                named.instance = instance;
-                return named;
-            }
-            Depths depths = new Depths();
-            depths.queue = queue;
-            depths.tenant = tenantOption;
-            List<Queue.Depth> all =
-                    depths.read(session).stream().map(Depths.Row::depth).toList();
-            List<Queue.Depth> dead = all.stream().filter(one -> one.dead() > 0).toList();
-            if (all.isEmpty() || all.size() > depths.limit || dead.size() > 1) {
-                throw new CommandFailure(
-                        Exit.FAILED,
-                        queue + (all.isEmpty() ? " has no instance" : " has several instances"),
-                        "Name an instance and its --tenant: " + session.command("queue depths", queue));
-            }
-            Queue.Depth only = (dead.isEmpty() ? all : dead).get(0);
-            named.instance = only.instance();
-            named.tenant.given = only.tenant();
-            return named;
-        }
-
         @Override
         public Exit run(Session session) {
-            InstanceArguments named = select(session);
-            String tenant = named.tenant.orDefault();
-            List<Queue.Dead> items = session.fanout().queue(named.queue).dead(tenant, named.instance, limit + 1);
-            if (items.isEmpty()) {
-                named.requireExists(session);
-            }
+            Queue api = session.fanout().queue(queue);
+            String tenant = tenantOption.orDefault();
+            List<Queue.Dead> items = instance == null && tenantOption.given == null
+                    ? api.allDead(limit + 1)
+                    : instances(session, queue, instance, tenantOption).stream()
+                            .flatMap(id -> api.dead(tenant, id, limit + 1).stream())
+                            .limit(limit + 1L)
+                            .toList();
             boolean truncated = items.size() > limit;
-            Table table = new Table("DIED AT", "TYPE", "ID", "VERSION", "EVENT", "ATTEMPTS", "CAUSE", "PAYLOAD");
+            Table table = new Table(
+                    "DIED AT", "TENANT", "INSTANCE", "TYPE", "ID", "VERSION", "EVENT", "ATTEMPTS", "CAUSE", "PAYLOAD");
             List<Map<String, Object>> json = new ArrayList<>();
             for (Queue.Dead dead : truncated ? items.subList(0, limit) : items) {
                 Event event = dead.item().event();
                 table.add(
                         dead.diedAt(),
+                        dead.item().tenant(),
+                        dead.item().instance(),
                         event.entity().type(),
                         event.entity().id(),
                         event.version(),
@@ -252,6 +254,10 @@ final class QueueCommands {
                 json.add(Json.object(
                         "diedAt",
                         dead.diedAt(),
+                        "tenant",
+                        dead.item().tenant(),
+                        "instance",
+                        dead.item().instance(),
                         "attempts",
                         dead.item().attempt(),
                         "cause",
@@ -264,32 +270,90 @@ final class QueueCommands {
                 lines.add("There are more items. Raise --limit.");
             }
             if (!items.isEmpty()) {
+                Queue.Item first = items.get(0).item();
+                String ofFirst = Text.tenantOption(first.tenant());
+                boolean several = items.stream()
+                        .map(Queue.Dead::item)
+                        .anyMatch(item -> !item.tenant().equals(first.tenant())
+                                || !item.instance().equals(first.instance()));
+                String scope = tenantOption.given == null ? "" : " --tenant=" + Text.shellWord(tenant);
                 lines.add("After the fix: "
-                        + session.command("queue requeue" + Text.tenantOption(tenant), named.queue, named.instance));
-                lines.add("To give up: "
-                        + session.command("queue discard" + Text.tenantOption(tenant), named.queue, named.instance));
+                        + (several
+                                ? session.command("queue requeue --all" + scope, queue)
+                                : session.command("queue requeue" + ofFirst, queue, first.instance())));
+                lines.add("To give up" + (several ? " on the first instance: " : ": ")
+                        + session.command("queue discard" + ofFirst, queue, first.instance()));
             }
             session.output().result(Json.object("items", json, "truncated", truncated), lines);
             return Exit.OK;
         }
     }
 
-    @Command(name = "requeue", description = "Make the dead items of an instance available again.")
-    static final class Requeue implements Action {
-        @Mixin
+    /** Returns a named instance, or else those of a tenant that have dead items. */
+    private static List<String> instances(
+            Session session, String queue, @Nullable String instance, TenantOption tenant) {
+        if (instance == null) {
+            List<Queue.Depth> depths = session.fanout().queue(queue).depths(tenant.orDefault(), Integer.MAX_VALUE);
+            if (depths.isEmpty()) {
+                throw new CommandFailure(
+                        Exit.FAILED,
+                        queue + " has no instance in tenant " + tenant.orDefault(),
+                        "Check --tenant: " + session.command("queue depths", queue));
+            }
+            return depths.stream()
+                    .filter(depth -> depth.dead() > 0)
+                    .map(Queue.Depth::instance)
+                    .toList();
+        }
         InstanceArguments named = new InstanceArguments();
+        named.queue = queue;
+        named.instance = instance;
+        named.tenant = tenant;
+        named.requireExists(session);
+        return List.of(instance);
+    }
+
+    @Command(name = "requeue", description = "Make dead items available again.")
+    static final class Requeue implements Action {
+        @Parameters(index = "0", paramLabel = "QUEUE", description = "The queue.")
+        String queue = "";
+
+        @Parameters(index = "1", arity = "0..1", paramLabel = "INSTANCE", description = "The instance's id.")
+        @Nullable
+        String instance;
+
+        @Option(names = "--all", description = "All instances of all tenants, or of --tenant.")
+        boolean all;
+
+        @Mixin
+        TenantOption tenant = new TenantOption();
 
         @Override
         public Exit run(Session session) {
-            String tenant = named.tenant.orDefault();
-            long items = session.fanout().queue(named.queue).requeue(tenant, named.instance);
-            if (items == 0) {
-                named.requireExists(session);
+            if (all == (instance != null)) {
+                throw new CommandFailure(
+                        Exit.USAGE,
+                        "give either an INSTANCE or --all",
+                        "List them: " + session.command("queue dead", queue));
             }
+            Queue api = session.fanout().queue(queue);
+            boolean allTenants = all && tenant.given == null;
+            long items = allTenants
+                    ? api.requeueAll()
+                    : instances(session, queue, instance, tenant).stream()
+                            .mapToLong(id -> api.requeue(tenant.orDefault(), id))
+                            .sum();
             session.output()
                     .result(
                             Json.object(
-                                    "queue", named.queue, "tenant", tenant, "instance", named.instance, "items", items),
+                                    "queue",
+                                    queue,
+                                    "tenant",
+                                    allTenants ? Optional.empty() : tenant.orDefault(),
+                                    "instance",
+                                    Optional.ofNullable(instance),
+                                    "items",
+                                    items),
                             "Requeued " + Text.count(items, "item", "items") + ".");
             return Exit.OK;
         }

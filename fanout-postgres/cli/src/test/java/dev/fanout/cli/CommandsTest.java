@@ -357,6 +357,26 @@ class CommandsTest {
         JsonNode depth = run("queue depths hooks --json").exits(0).json().at("/instances/0");
         assertThat(depth.path("items").asInt()).isEqualTo(1);
         assertThat(depth.path("dead").asInt(-1)).isZero();
+
+        assertThat(run("queue failing hooks").exits(0).out())
+                .contains("HTTP 410", "fanout queue retry --tenant=acme hooks billing");
+        assertThat(run("queue depths hooks").exits(0).out()).contains("RETRYING", "HTTP 410");
+        assertThat(run("queue pause hooks billing").exits(4).err()).contains("--tenant");
+        run("queue pause hooks billing --tenant=acme").exits(0);
+        assertThat(run("queue depths hooks").exits(0).out()).contains("PAUSED");
+        assertThat(run("queue retry hooks billing --tenant=acme").exits(0).out())
+                .contains("1 item", "resume it too");
+        assertThat(run("queue resume hooks billing --tenant=acme").exits(0).out())
+                .contains("Resumed");
+
+        queue.register(InstanceSpec.of("beta", "billing"));
+        app.deliver(new EntityRef("beta", "asset", "a"));
+        eventually(() -> {
+            queue.fail(queue.claim(2, Duration.ofMinutes(1)), "HTTP 410");
+            return queue.allDead(10).size() == 2;
+        });
+        assertThat(run("queue dead hooks").exits(0).out()).contains("acme", "beta", "fanout queue requeue --all hooks");
+        assertThat(run("queue requeue --all hooks").exits(0).out()).contains("Requeued 2 items.");
     }
 
     @Test

@@ -3,12 +3,9 @@ package dev.fanout.console;
 
 import dev.fanout.Children;
 import dev.fanout.EntityRef;
-import dev.fanout.ParkedEntities;
-import dev.fanout.Queue;
 import dev.fanout.Rebuilds;
 import dev.fanout.spi.internal.DiscardRefusals;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -48,8 +45,12 @@ final class Actions {
             case "rebuild" -> rebuild();
             case "cancel-rebuild" -> cancelRebuild();
             case "force-switch" -> forceSwitch();
-            case "requeue-dead" -> onInstance(true);
-            case "requeue-parked" -> onInstance(false);
+            case "requeue-dead",
+                    "requeue-parked",
+                    "requeue-all-dead",
+                    "pause-instance",
+                    "resume-instance",
+                    "retry-instance" -> new QueueActions(name, exchange, child()).parse();
             case "refresh-documents" -> new DocumentActions(name, exchange).refresh();
             case "confirm-deletions" -> new DocumentActions(name, exchange).confirmDeletions();
             case "cancel-refresh" -> new DocumentActions(name, exchange).cancelRefresh();
@@ -161,30 +162,6 @@ final class Actions {
         String child = child();
         return new Action(
                 name, "child=" + Action.quoted(child) + target, confirmation, exchange.childUrl(child), result, change);
-    }
-
-    private Action onInstance(boolean dead) {
-        String child = child();
-        String tenant = exchange.tenant();
-        String instance = exchange.required("instance");
-        Queue queue = exchange.fanout().queue(child);
-        Instant until = exchange.until();
-        return new Action(
-                name,
-                "child=" + Action.quoted(child) + " tenant=" + Action.quoted(tenant) + " instance="
-                        + Action.quoted(instance),
-                null,
-                exchange.url("/queue", "name", child, "tenant", tenant, "instance", instance),
-                dead ? Result.ITEMS_REQUEUED : Result.REQUEUED,
-                () -> {
-                    if (dead) {
-                        return until == null
-                                ? queue.requeue(tenant, instance)
-                                : queue.requeueUntil(tenant, instance, until);
-                    }
-                    ParkedEntities parked = queue.parked(tenant, instance);
-                    return until == null ? parked.requeue() : parked.requeueUntil(until);
-                });
     }
 
     private Page confirmation(String question, String warning, String label) {

@@ -58,7 +58,11 @@ final class Problems {
             case "dead_node" -> "Dead node";
             case "relay_stuck", "stuck" -> "Stuck";
             case "relay_late", "late" -> "Behind";
-            case "store_down", "handler_failing", "rebuild_failing", "queue_filter_failing" -> "Failing";
+            case "store_down",
+                    "handler_failing",
+                    "rebuild_failing",
+                    "queue_filter_failing",
+                    "queue_instances_failing" -> "Failing";
             case "queue_items_stalled", "queue_handler_hanging", "rebuild_stalled" -> "Stalled";
             case "retention_near" -> "Retention";
             case "paused" -> "Paused";
@@ -130,6 +134,7 @@ final class Problems {
             case "dead_queue_items",
                     "unconsumed_queue",
                     "queue_filter_failing",
+                    "queue_instances_failing",
                     "queue_items_stalled",
                     "queue_handler_hanging" -> new Link("Open queue", exchange.url("/queues", "name", subject));
             case "unowned",

@@ -10,9 +10,12 @@ import dev.fanout.Queue;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The depths of queues, and the dead items and parked entities of one instance. */
 final class QueuePages {
@@ -75,6 +78,10 @@ final class QueuePages {
                 rows.add(new Row(depth, states.getOrDefault(depth.instance(), Queue.State.FLOWING)));
             }
         }
+        Map<List<String>, Queue.InstanceStatus> statuses = new LinkedHashMap<>();
+        Stream.concat(queue.failing(INSTANCES_READ).stream(), queue.paused(INSTANCES_READ).stream())
+                .forEach(status -> statuses.put(List.of(status.tenant(), status.instance()), status));
+        List<Queue.Dead> dead = queue.allDead(ROWS + 1);
         boolean moreTenants = tenants.size() > TENANTS_PER_PAGE;
         return new Model()
                 .with("name", name)
@@ -97,8 +104,29 @@ final class QueuePages {
                         rows.stream()
                                 .sorted(WORST_FIRST)
                                 .limit(ROWS)
-                                .map(row -> row(exchange, name, row))
+                                .map(row -> row(
+                                        exchange,
+                                        name,
+                                        row,
+                                        statuses.get(List.of(
+                                                row.depth().tenant(),
+                                                row.depth().instance()))))
                                 .toList())
+                .withList(
+                        "statuses",
+                        statuses.values().stream()
+                                .limit(ROWS)
+                                .map(status -> status(exchange, name, status))
+                                .toList())
+                .with("statusesCutAt", statuses.size() > ROWS ? ROWS : 0)
+                .withList(
+                        "allDead",
+                        dead.stream()
+                                .limit(ROWS)
+                                .map(item -> summary(exchange, name, item))
+                                .toList())
+                .with("allDeadCutAt", dead.size() > ROWS ? ROWS : 0)
+                .with("requeueAll", exchange.bulkButton("Requeue all", "requeue-all-dead", "child", name))
                 .with("cutAt", rows.size() > ROWS ? ROWS : 0)
                 .with("readLimit", incomplete ? (long) INSTANCES_READ : 0)
                 .with("paged", moreTenants || !after.isEmpty())
@@ -110,23 +138,60 @@ final class QueuePages {
                                 : "");
     }
 
-    private static Model row(Exchange exchange, String queue, Row row) {
+    private static Model status(Exchange exchange, String queue, Queue.InstanceStatus status) {
+        String[] target = {"child", queue, "tenant", status.tenant(), "instance", status.instance()};
+        return named(exchange, queue, status.tenant(), status.instance())
+                .with("paused", status.paused())
+                .with("retrying", status.retrying())
+                .with(
+                        "failure",
+                        Optional.ofNullable(status.lastFailure())
+                                .flatMap(text -> text.lines().findFirst()))
+                .with("failedAt", Optional.ofNullable(status.failedAt()).map(Formats::time))
+                .with(
+                        "nextRetryAt",
+                        Optional.ofNullable(status.paused() ? null : status.nextRetryAt())
+                                .map(Formats::time))
+                .with(
+                        "retry",
+                        status.retrying() == 0 || status.paused()
+                                ? null
+                                : exchange.button("Retry now", "retry-instance", target))
+                .with(
+                        "toggle",
+                        status.paused()
+                                ? exchange.button("Resume", "resume-instance", target)
+                                : exchange.button("Pause", "pause-instance", target));
+    }
+
+    private static Model summary(Exchange exchange, String queue, Queue.Dead dead) {
+        return named(exchange, queue, dead.item().tenant(), dead.item().instance())
+                .with("entity", exchange.entityLink(dead.item().event().entity()))
+                .with("cause", dead.cause().lines().findFirst().orElse(""))
+                .with("at", Formats.time(dead.diedAt()));
+    }
+
+    private static Model named(Exchange exchange, String queue, String tenant, String instance) {
+        return new Model()
+                .with("instance", instance)
+                .with("tenant", tenant)
+                .with("url", exchange.url("/queue", "name", queue, "tenant", tenant, "instance", instance));
+    }
+
+    private static Model row(Exchange exchange, String queue, Row row, Queue.@Nullable InstanceStatus status) {
         Queue.Depth depth = row.depth();
         String label = Formats.label(row.state());
         Badge badge = switch (row.state()) {
             case FLOWING ->
-                depth.dead() > 0 ? Badge.bad("Dead items") : Badge.ok(depth.items() > 0 ? "Waiting" : "Empty");
+                depth.dead() > 0
+                        ? Badge.bad("Dead items")
+                        : status != null ? Badge.warn("Retrying") : Badge.ok(depth.items() > 0 ? "Waiting" : "Empty");
             case CATCHING_UP -> Badge.info(label);
             case SATURATED -> Badge.warn(label);
             case FAILING, PARKED -> Badge.bad(label);
         };
-        return new Model()
-                .with("instance", depth.instance())
-                .with("tenant", depth.tenant())
-                .with(
-                        "url",
-                        exchange.url("/queue", "name", queue, "tenant", depth.tenant(), "instance", depth.instance()))
-                .with("badge", badge.model())
+        return named(exchange, queue, depth.tenant(), depth.instance())
+                .with("badge", (status != null && status.paused() ? Badge.idle("Paused") : badge).model())
                 .with("items", depth.items())
                 .with("age", depth.items() == 0 ? "–" : depth.age())
                 .with("dead", depth.dead())
@@ -168,6 +233,11 @@ final class QueuePages {
                 .with("tenant", tenant)
                 .with("instance", id)
                 .with("filterFailure", instance.map(Queue.Instance::cause))
+                .withList(
+                        "statuses",
+                        queue.status(tenant, id).stream()
+                                .map(status -> status(exchange, name, status))
+                                .toList())
                 .with("payloadsShown", exchange.showPayloads())
                 .withList(
                         "dead",

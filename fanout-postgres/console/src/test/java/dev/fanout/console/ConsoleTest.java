@@ -225,6 +225,10 @@ class ConsoleTest {
                 "cancel-rebuild",
                 "force-switch",
                 "requeue-dead",
+                "requeue-all-dead",
+                "pause-instance",
+                "resume-instance",
+                "retry-instance",
                 "requeue-parked")) {
             Browser.Reply reply = reader.send(
                     "POST",
@@ -360,6 +364,18 @@ class ConsoleTest {
         assertThat(writer.page(url)).contains("secret");
         assertThat(writer.follow(writer.submit(writer.get(url), "/requeue-dead")))
                 .contains("Requeued 1 dead item.", "No dead items");
+
+        assertThat(reader.page("/queues")).contains("Failing and paused instances of hooks", "cause " + ESCAPED);
+        assertThat(writer.follow(writer.submit(writer.get(url), "/retry-instance")))
+                .contains("are due now");
+        assertThat(writer.follow(writer.submit(writer.get(url), "/pause-instance")))
+                .contains("Paused the instance.");
+        assertThat(queue.claim(1, Duration.ofMinutes(1))).isEmpty();
+        assertThat(writer.follow(writer.submit(writer.get("/queues"), "/resume-instance")))
+                .contains("Resumed the instance.");
+        queue.fail(queue.claim(1, Duration.ofMinutes(1)), "again");
+        assertThat(writer.follow(writer.submit(writer.get("/queues"), "/requeue-all-dead")))
+                .contains("Requeued 1 dead item.");
     }
 
     @Test

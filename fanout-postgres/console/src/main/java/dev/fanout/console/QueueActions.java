@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.console;
+
+import dev.fanout.ParkedEntities;
+import dev.fanout.Queue;
+import java.time.Instant;
+import java.util.function.Supplier;
+
+/** The actions on a queue's instances. */
+record QueueActions(String name, Exchange exchange, String child) {
+
+    Action parse() {
+        Queue queue = exchange.fanout().queue(child);
+        Instant until = exchange.until();
+        if (name.equals("requeue-all-dead")) {
+            return new Action(
+                    name,
+                    "child=" + Action.quoted(child),
+                    null,
+                    exchange.url("/queues", "name", child),
+                    Result.ITEMS_REQUEUED,
+                    () -> until == null ? queue.requeueAll() : queue.requeueAllUntil(until));
+        }
+        String tenant = exchange.tenant();
+        String id = exchange.required("instance");
+        return switch (name) {
+            case "pause-instance" -> action(Result.INSTANCE_PAUSED, () -> queue.pause(tenant, id) ? 1L : 0L);
+            case "resume-instance" -> action(Result.INSTANCE_RESUMED, () -> queue.resume(tenant, id) ? 1L : 0L);
+            case "retry-instance" -> action(Result.RETRYING, () -> queue.retryNow(tenant, id));
+            case "requeue-dead" ->
+                action(
+                        Result.ITEMS_REQUEUED,
+                        () -> until == null ? queue.requeue(tenant, id) : queue.requeueUntil(tenant, id, until));
+            default ->
+                action(Result.REQUEUED, () -> {
+                    ParkedEntities parked = queue.parked(tenant, id);
+                    return until == null ? parked.requeue() : parked.requeueUntil(until);
+                });
+        };
+    }
+
+    private Action action(Result result, Supplier<Long> change) {
+        String tenant = exchange.tenant();
+        String instance = exchange.required("instance");
+        return new Action(
+                name,
+                "child=" + Action.quoted(child) + " tenant=" + Action.quoted(tenant) + " instance="
+                        + Action.quoted(instance),
+                null,
+                exchange.url("/queue", "name", child, "tenant", tenant, "instance", instance),
+                result,
+                change);
+    }
+}
