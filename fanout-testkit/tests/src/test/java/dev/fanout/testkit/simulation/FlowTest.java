@@ -4,18 +4,23 @@ package dev.fanout.testkit.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.fanout.testkit.simulation.Endpoints.Endpoint;
 import dev.fanout.testkit.simulation.FlowSetup.Kind;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,6 +64,48 @@ class FlowTest {
     @ValueSource(longs = {858, 2274, 2772, 2814, 2958, 3932, 10112, 10214, 12914})
     void work_flows_in_rare_cases(long seed) {
         assertThat(new FlowPhase(seed).run()).isEmpty();
+    }
+
+    /** Some of many endpoints hang or refuse. Once each has failed twice, they delay a healthy item by less than two seconds. */
+    @ParameterizedTest
+    @Tag("long")
+    @MethodSource("endpointSeeds")
+    void healthy_instances_flow_beside_failing_ones(long seed) {
+        Random random = new Random((seed + 1) * 0x94d049bb133111ebL);
+        try (Endpoints scene = new Endpoints(seed, child -> child)) {
+            List<Endpoint> all = new ArrayList<>(
+                    scene.register("t", 2 + random.nextInt(30), 2 + random.nextInt(6), 1 << random.nextInt(4)));
+            Collections.shuffle(all, random);
+            List<Endpoint> failing = all.subList(0, 1 + random.nextInt(Math.min(20, all.size() / 2)));
+            List<Endpoint> healthy = all.subList(failing.size(), all.size());
+            failing.forEach(one -> scene.answers.put(one, random.nextBoolean() ? scene::hang : scene::refuse));
+            scene.consume(random.nextBoolean() ? scene.fanout : scene.another(), 4 << random.nextInt(3));
+            scene.send(failing, 2 + random.nextInt(20));
+            scene.pass(Duration.ofSeconds(10 + 12L * failing.size()));
+
+            for (int i = 0; i < 100; i++) {
+                scene.send(
+                        List.of(
+                                healthy.get(random.nextInt(healthy.size())),
+                                failing.get(random.nextInt(failing.size()))),
+                        1);
+                scene.pass(Duration.ofMillis(random.nextInt(400)));
+            }
+            scene.pass(Duration.ofSeconds(5));
+
+            assertThat(scene.delivered)
+                    .hasSize(100)
+                    .allMatch(call -> call.waited().toMillis() < 2_000);
+            assertThat(scene.queue.allDead(1)).isEmpty();
+            scene.answers.clear();
+            scene.pass(Duration.ofMinutes(3));
+            assertThat(scene.fanout.inspect().queues().get(0).items()).isZero();
+            assertThat(scene.problems()).isEmpty();
+        }
+    }
+
+    static LongStream endpointSeeds() {
+        return LongStream.range(0, 25);
     }
 
     private static void check(long first, long count) {

@@ -10,6 +10,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.HistoryPolicy;
 import dev.fanout.ParkedEntity;
+import dev.fanout.Queue;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
 import dev.fanout.StartRefusedException;
@@ -215,7 +216,7 @@ final class Scenario implements AutoCloseable {
             case REBUILD_IN_PLACE ->
                 rebuild(child, Rebuilds.Option.INCOMPLETE) + ", " + rebuild(Joins.TYPED, Rebuilds.Option.INCOMPLETE);
             case REBUILD_BESIDE -> rebuild(child, Rebuilds.Option.BESIDE, Rebuilds.Option.INCOMPLETE);
-            case PAUSE -> pause(child);
+            case PAUSE -> pause(child) + ", " + pauseInstance();
             default -> "";
         };
         if (!result.isEmpty()) {
@@ -297,7 +298,19 @@ final class Scenario implements AutoCloseable {
         return child;
     }
 
+    private List<String> pauseInstance() {
+        List<List<String>> instances = List.copyOf(application.instances.keySet());
+        List<String> key = instances.get(trace.size() % instances.size());
+        fanout().queue(Application.QUEUE).pause(key.get(0), key.get(1));
+        return key;
+    }
+
     private void resumeAll() {
+        Queue queue = fanout().queue(Application.QUEUE);
+        application.instances.keySet().forEach(key -> {
+            queue.resume(key.get(0), key.get(1));
+            queue.retryNow(key.get(0), key.get(1));
+        });
         children().forEach(fanout().children()::resume);
         Joins.CHILDREN.forEach(fanout().children()::resume);
     }

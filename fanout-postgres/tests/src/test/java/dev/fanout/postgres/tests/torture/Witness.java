@@ -10,6 +10,7 @@ import dev.fanout.spi.Claims;
 import dev.fanout.spi.Cursors;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.InstanceProbes;
 import dev.fanout.spi.internal.SelectiveClaims;
 import dev.fanout.testkit.spi.ForwardingStore;
 import java.sql.Connection;
@@ -80,7 +81,27 @@ final class Witness extends ForwardingStore<Connection> {
     @Override
     public <E> Optional<E> extension(Class<E> type) {
         return store.extension(type)
-                .map(found -> type == SelectiveClaims.class ? type.cast(watched((SelectiveClaims) found)) : found);
+                .map(found -> type == SelectiveClaims.class ? type.cast(watched((SelectiveClaims) found)) : found)
+                .map(found -> type == InstanceProbes.class ? type.cast(watched((InstanceProbes) found)) : found);
+    }
+
+    private InstanceProbes watched(InstanceProbes probes) {
+        return new InstanceProbes() {
+            @Override
+            public List<Contents> contents(List<Target> targets) {
+                return probes.contents(targets);
+            }
+
+            @Override
+            public BulkClaim claimInBulk(List<Long> instances, int most, Duration lease) {
+                AtomicReference<BulkClaim> claimed = new AtomicReference<>();
+                new Watched(store.claims()).handed(() -> {
+                    claimed.set(probes.claimInBulk(instances, most, lease));
+                    return claimed.get().claims();
+                });
+                return claimed.get();
+            }
+        };
     }
 
     private SelectiveClaims watched(SelectiveClaims selective) {

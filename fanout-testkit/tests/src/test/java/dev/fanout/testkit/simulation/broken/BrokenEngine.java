@@ -394,7 +394,7 @@ enum BrokenEngine {
     ITEM_WITHOUT_LEASE(
             "a consumer starts an item after the item's lease has expired",
             "dev.fanout.internal.consumer.ItemDispatcher",
-            "isOwn.test(item)",
+            "mayStart.test(item)",
             "true",
             Invariant.LATE_CALLS);
 
