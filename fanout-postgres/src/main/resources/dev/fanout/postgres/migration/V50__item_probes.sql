@@ -1,4 +1,4 @@
--- fanout: claims find items by their full key, whatever the statistics say. No table changes.
+-- fanout: claims find items by their full key, whatever the statistics say, and reuse their plans. No table changes.
 
 -- Returns those of some items that are still in their instance queue. `no = any (..)` would be planned as a filter on all the instance's
 -- items if the table looked empty at its last vacuum.
@@ -167,5 +167,15 @@ begin
         select p_instance, f.no, 1, f.entity_no, f.version, 0, false, interval '0' from free f;
         exit when found;
     end loop;
+end
+$$;
+
+-- As in V8. PL/pgSQL keeps its plan, whereas the SQL function was planned again for the data_stamp of each claim.
+create or replace function ${schema}.origin(out database_oid oid, out database_name text, out table_oid oid)
+    language plpgsql stable as $$
+begin
+    select d.oid, d.datname::text, '${schema}.incarnation'::pg_catalog.regclass::oid into database_oid, database_name, table_oid
+      from pg_catalog.pg_database d
+     where d.datname = pg_catalog.current_database();
 end
 $$;
