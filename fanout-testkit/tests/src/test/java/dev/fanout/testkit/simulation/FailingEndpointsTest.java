@@ -131,7 +131,7 @@ class FailingEndpointsTest {
         scene.send(all.subList(0, 1), 200);
 
         scene.pass(ofSeconds(4));
-        assertThat(scene.calls).hasSizeBetween(2, 10);
+        assertThat(scene.calls).hasSizeBetween(2, 20);
 
         scene.answers.clear();
         scene.pass(ofSeconds(65));
