@@ -123,6 +123,11 @@ final class RetryModel {
             try {
                 Object result = method.invoke(target, args);
                 after.run();
+                // An item that waits in its place uses up the schedule's intervals too.
+                if (method.getName().equals("countTransientFailure") && (int) result > 0) {
+                    Claim claim = (Claim) args[0];
+                    retries.merge(List.of(claim.line(), claim.no()), 1, Integer::sum);
+                }
                 return result instanceof Blocks blocks && type == Queues.class
                         ? observingRequeues(Blocks.class, blocks, store)
                         : result;

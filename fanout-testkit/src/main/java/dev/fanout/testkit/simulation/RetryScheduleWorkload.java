@@ -14,6 +14,7 @@ import dev.fanout.spi.Parked;
 import dev.fanout.spi.Queues;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.BoundedUnparking;
+import dev.fanout.spi.internal.ItemRetries;
 import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.ScheduledRetries;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -110,7 +111,7 @@ final class RetryScheduleWorkload implements FeatureWorkload {
 
             @Override
             public <E> Optional<E> extension(Class<E> type) {
-                if (type == ParkedSelections.class || type == BoundedUnparking.class) {
+                if (type == ParkedSelections.class || type == BoundedUnparking.class || type == ItemRetries.class) {
                     return store.extension(type).map(found -> model.observingRequeues(type, found, store));
                 }
                 return store.extension(type)
