@@ -164,9 +164,10 @@ public interface Queue {
      * @param instance the instance's id
      * @param paused whether the instance is {@linkplain #pause(String, String) paused}
      * @param retrying the number of items that have failed or were deferred, and are not dead
-     * @param lastFailure the latest failure of those items; null if there are none
+     * @param lastFailure the latest failure of those items, or else of the dead ones; null if there are none
      * @param failedAt its time, by the database's clock; null if there is none
-     * @param nextRetryAt when the first of them is due; null if none waits. A consumer that backs off calls it later
+     * @param nextRetryAt the earliest time of a retry; null if no item waits for one. An instance that backs off may
+     *     get it some seconds later
      */
     record InstanceStatus(
             String tenant,

@@ -198,6 +198,13 @@ final class DeclaredInstance {
                             .isPresent()) {
                 current.put(tenant, copy.change());
             } else {
+                if (copy != null && copy.change() > templateChange) {
+                    LOG.warn(
+                            "queue={} instance={}/{} had other options than its declaration for all tenants, which replaces them",
+                            queue,
+                            tenant,
+                            spec.id());
+                }
                 copies.add(new Registration(wanted, now == null ? registration.config() : now.config()));
             }
         }

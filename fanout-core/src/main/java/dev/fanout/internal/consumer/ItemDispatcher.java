@@ -266,7 +266,9 @@ final class ItemDispatcher {
         }
         if (outcome instanceof Outcome.Done) {
             failing.succeeded(item.line());
-        } else if (!outcome.acknowledged() && verdict != FailureVerdict.POISON) {
+        } else if (outcome.acknowledged()) {
+            failing.skipped(item.line());
+        } else if (verdict != FailureVerdict.POISON) {
             failing.failed(item, turn == Turn.RETRY, outcome, begun, now);
         }
         if (turn != Turn.RETRY) {

@@ -50,6 +50,9 @@ final class RetryClaimer {
 
     private static final int MAX_EARLY = 64;
 
+    /** An instance that backs off gets a further call beside one that has run this long, which may be a healthy long job. */
+    private static final long LONG_PROBE = Duration.ofMinutes(1).toNanos();
+
     private final ItemClaimer itemClaimer;
     private final @Nullable SelectiveClaims store;
     private final FailingInstances failing;
@@ -88,6 +91,7 @@ final class RetryClaimer {
         private boolean mayHaveFirstAttempts;
 
         private boolean lastWasFirstAttempt;
+        private long probedAt;
         private boolean mayBeEarly;
         private boolean requeued;
         private int inFlightLimit = Integer.MAX_VALUE;
@@ -99,6 +103,7 @@ final class RetryClaimer {
             this.blockedUntil = now;
             this.yieldFrom = now;
             this.yieldUntil = now;
+            this.probedAt = now;
         }
     }
 
@@ -189,11 +194,11 @@ final class RetryClaimer {
         }
         Streak streak = failing.backingOff(instance.line);
         if (streak != null && !instance.requeued) {
-            due = probes.containsKey(instance.line)
-                    ? Long.MAX_VALUE
-                    : Math.max(instance.mayHaveFirstAttempts ? 0 : due, streak.restUntil() - now);
-        } else if (streak != null && instance.mayHaveFirstAttempts) {
-            due = 0;
+            long restUntil = probes.containsKey(instance.line) ? instance.probedAt + LONG_PROBE : streak.restUntil();
+            due = Math.max(instance.mayHaveFirstAttempts ? 0 : due, restUntil - now);
+        } else if (streak != null) {
+            // An operator's retry does not wait for the share of failed calls either.
+            return Math.max(instance.mayHaveFirstAttempts ? 0 : due, instance.blockedUntil - now);
         }
         return Math.max(due, Math.max(instance.restUntil - now, instance.blockedUntil - now));
     }
@@ -244,7 +249,10 @@ final class RetryClaimer {
         }
         instance.lastWasFirstAttempt = !items.isEmpty();
         items = items.isEmpty() ? claim(from, line, instance, 1) : items;
-        items.forEach(item -> probes.put(line, ((ClaimedItem) item).claim()));
+        for (Item item : items) {
+            probes.put(line, ((ClaimedItem) item).claim());
+            instance.probedAt = platform.nanoTime();
+        }
         return items;
     }
 
@@ -319,13 +327,14 @@ final class RetryClaimer {
         if (after != null) {
             due(item.line(), after);
         }
-        probes.remove(item.line(), item.claim());
+        boolean recovered = probes.remove(item.line(), item.claim()) && handled.outcome() instanceof Outcome.Done;
         if (failing.backingOff(item.line()) != null) {
             expectFirstAttempts(item.line());
         }
         Instance instance = instances.get(item.line());
         if (instance != null) {
             instance.blockedUntil = now;
+            instance.restUntil = recovered ? now : instance.restUntil;
             if (after != null && handled.verdict() != null && now - instance.yieldUntil >= 0) {
                 yieldToOthers(instance, handled.outcome(), after.toNanos(), now);
             }

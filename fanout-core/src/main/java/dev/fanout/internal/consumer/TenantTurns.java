@@ -23,6 +23,9 @@ final class TenantTurns<E> {
     /** Whether the first tenant has had its turn, and moves to the end before the next one. */
     private boolean served;
 
+    /** Whether {@link #putBack} has already moved the tenant that was served last to the end. */
+    private boolean servedIsLast;
+
     private int size;
 
     TenantTurns(Function<E, String> tenantOf) {
@@ -41,15 +44,21 @@ final class TenantTurns<E> {
     /** Returns an element whose turn went unused, so that it is the next. */
     void putBack(E element) {
         rotate();
+        servedIsLast = false;
         addFirst(element);
         turns.removeLastOccurrence(tenantOf.apply(element));
         turns.addFirst(tenantOf.apply(element));
+        servedIsLast = turns.size() > 1;
     }
 
     private Deque<E> elementsOf(E element) {
         size++;
         return byTenant.computeIfAbsent(tenantOf.apply(element), tenant -> {
+            String last = servedIsLast ? turns.pollLast() : null;
             turns.addLast(tenant);
+            if (last != null) {
+                turns.addLast(last);
+            }
             return new ArrayDeque<>();
         });
     }
@@ -63,6 +72,7 @@ final class TenantTurns<E> {
             Deque<E> elements = byTenant.get(tenant);
             if (elements != null && !skipped.contains(tenant)) {
                 tenants.remove();
+                servedIsLast = false;
                 served = elements.size() > 1;
                 if (served) {
                     turns.addFirst(tenant);

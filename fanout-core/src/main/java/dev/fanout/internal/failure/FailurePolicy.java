@@ -15,6 +15,7 @@ import dev.fanout.spi.internal.FailureFacts;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -115,6 +116,15 @@ public record FailurePolicy(
     public boolean isRetriedAutomatically(Outcome failure) {
         Category category = classify(failure);
         return schedule.isEmpty() && (category == Category.LISTED || (category == Category.TRANSIENT && retriesByRule));
+    }
+
+    /** Returns the declared wait before a retry, from 0. Returns empty once {@link #TRANSIENT_SCHEDULE} would have ended. */
+    public Optional<Duration> intervalInPlace(int retry) {
+        int index = Math.max(0, Math.min(retry, schedule.size() - 1));
+        Duration waited = schedule.subList(0, index).stream()
+                .reduce(schedule.get(index).multipliedBy(Math.max(0, retry - index)), Duration::plus);
+        return Optional.of(schedule.get(index))
+                .filter(any -> waited.compareTo(TRANSIENT_SCHEDULE.stream().reduce(Duration.ZERO, Duration::plus)) < 0);
     }
 
     /** Returns whether a queue item waits for the declared intervals in its place, instead of as a dead item. */

@@ -193,8 +193,8 @@ public enum ProblemKind {
             without one.
             Remedy: Fix the cause, or return `Outcome.park`."""),
     QUEUE_INSTANCES_FAILING(Rule.RUNTIME_WARNING, """
-            Every call for some instances has failed for 30 s, as when their endpoints are down. The other instances are
-            not affected.
+            Every call for some instances has failed for 30 s, as when their endpoints are down. The other instances
+            continue.
             Remedy: Run `fanout queue failing QUEUE`. The retries are automatic; pause or remove an instance that stays down."""),
     QUEUE_HANDLER_HANGING(Rule.RUNTIME_WARNING, """
             A handler call has run for 5 min and for longer than its lease.

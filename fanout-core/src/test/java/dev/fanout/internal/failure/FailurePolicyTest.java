@@ -97,6 +97,16 @@ class FailurePolicyTest {
     }
 
     @Test
+    void an_item_waits_in_its_place_for_about_three_days() {
+        List<Duration> schedule = List.of(Duration.ofMinutes(1), Duration.ofHours(1));
+        FailurePolicy policy = FailurePolicy.of(CHILD, Settings.defaults().retrySchedule(schedule));
+
+        assertThat(policy.intervalInPlace(0)).contains(Duration.ofMinutes(1));
+        assertThat(policy.intervalInPlace(70)).contains(Duration.ofHours(1));
+        assertThat(policy.intervalInPlace(75)).isEmpty();
+    }
+
+    @Test
     void a_child_can_opt_out_of_the_schedule_of_the_process() {
         Settings settings = Settings.defaults().retrySchedule(List.of(Duration.ofHours(1)));
         FailurePolicy optedOut = FailurePolicy.of(CHILD.inheritRetrySchedule(false), settings);

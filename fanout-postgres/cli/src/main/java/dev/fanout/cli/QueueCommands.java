@@ -101,7 +101,9 @@ final class QueueCommands {
                 boolean paused =
                         row.status().filter(Queue.InstanceStatus::paused).isPresent();
                 Optional<String> failure = row.status().map(Queue.InstanceStatus::lastFailure);
-                boolean retrying = failure.isPresent() && row.instance().state() == Queue.State.FLOWING;
+                boolean retrying =
+                        row.status().filter(status -> status.retrying() > 0).isPresent()
+                                && row.instance().state() == Queue.State.FLOWING;
                 table.add(
                         row.queue(),
                         depth.tenant(),

@@ -61,6 +61,8 @@ abstract class InstanceControlContract<T> extends QueueFixture<T> {
         assertThat(controls.status(QUEUE, TENANT, "unknown")).isEmpty();
         assertThat(controls.status(QUEUE, TENANT, "healthy"))
                 .contains(new InstanceStatus(TENANT, "healthy", false, 0, null, null, null));
+        assertThat(controls.status(QUEUE, TENANT, "dead").orElseThrow().lastFailure())
+                .isEqualTo("rejected");
         InstanceStatus status = controls.status(QUEUE, TENANT, "failing").orElseThrow();
         assertThat(status.lastFailure()).isEqualTo("refused");
         assertThat(status.nextRetryAt()).isAfter(status.failedAt());

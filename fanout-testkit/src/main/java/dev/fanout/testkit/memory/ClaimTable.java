@@ -540,6 +540,12 @@ final class ClaimTable {
                 .toList();
     }
 
+    List<UnsettledItem> waiting(long instanceNo) {
+        return of(instanceNo)
+                .filter(entry -> entry.itemState() == ItemState.WAITING)
+                .toList();
+    }
+
     void retryNow(UnsettledItem entry, Instant now) {
         undoLog.put(
                 urgentAttempts,

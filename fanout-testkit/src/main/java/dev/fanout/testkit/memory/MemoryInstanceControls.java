@@ -9,6 +9,7 @@ import dev.fanout.testkit.memory.ClaimTable.ItemState;
 import dev.fanout.testkit.memory.ClaimTable.UnsettledItem;
 import dev.fanout.testkit.memory.QueueTable.InstanceRow;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -50,9 +51,7 @@ record MemoryInstanceControls(MemoryDatabase database, NodeConnection nodeConnec
     public long retryNow(long instance) {
         return nodeConnection.write(() -> {
             Instant now = database.clock.instant();
-            List<UnsettledItem> waiting = database.claims.retrying(instance, now).stream()
-                    .filter(entry -> entry.itemState() == ItemState.WAITING)
-                    .toList();
+            List<UnsettledItem> waiting = database.claims.waiting(instance);
             waiting.forEach(entry -> database.claims.retryNow(entry, now));
             return (long) waiting.size();
         });
@@ -85,8 +84,8 @@ record MemoryInstanceControls(MemoryDatabase database, NodeConnection nodeConnec
 
     private InstanceStatus status(InstanceRow row) {
         List<UnsettledItem> retrying = database.claims.retrying(row.no(), database.clock.instant());
-        Optional<UnsettledItem> latest =
-                retrying.stream().reduce((one, next) -> next.since().isBefore(one.since()) ? one : next);
+        Optional<UnsettledItem> latest = (retrying.isEmpty() ? database.claims.dead(row.no()) : retrying)
+                .stream().reduce((one, next) -> next.since().isBefore(one.since()) ? one : next);
         return new InstanceStatus(
                 row.spec().tenant(),
                 row.spec().id(),
@@ -97,7 +96,7 @@ record MemoryInstanceControls(MemoryDatabase database, NodeConnection nodeConnec
                 latest.map(UnsettledItem::since).orElse(null),
                 retrying.stream()
                         .filter(entry -> entry.itemState() == ItemState.WAITING)
-                        .map(UnsettledItem::due)
+                        .map(entry -> Collections.max(List.of(entry.due(), database.clock.instant())))
                         .min(Comparator.naturalOrder())
                         .orElse(null));
     }

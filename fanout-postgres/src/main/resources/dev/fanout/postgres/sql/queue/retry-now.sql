@@ -1,4 +1,4 @@
--- Makes the items of an instance due that wait for a retry. urgent_attempt marks them for read-next-retries.sql.
+-- Makes an instance's failed, deferred and released items due. urgent_attempt marks them for read-next-retries.sql.
 -- Parameters: 1 instance
 -- Returns their number.
 -- Reads, writes: queue_held by queue_held_due · Locks: those rows, except ones that a consumer is claiming
@@ -7,7 +7,7 @@ with urgent as (
        set due_at = least(h.due_at, now()), urgent_attempt = h.attempts
      where h.ctid = any (array(
            select k.ctid from ${schema}.queue_held k
-            where k.instance = ? and k.state = 'WAITING' and k.due_at is not null and (k.cause is not null or k.due_at > now())
+            where k.instance = ? and k.state = 'WAITING' and k.due_at is not null
               for no key update skip locked))
     returning h.no
 )

@@ -9,6 +9,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Fanout;
+import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.Queue;
 import dev.fanout.Status;
@@ -131,7 +132,7 @@ class FailingEndpointsTest {
         scene.send(all.subList(0, 1), 200);
 
         scene.pass(ofSeconds(4));
-        assertThat(scene.calls).hasSizeBetween(2, 20);
+        assertThat(scene.calls).hasSizeBetween(8, 20);
 
         scene.answers.clear();
         scene.pass(ofSeconds(65));
@@ -304,6 +305,111 @@ class FailingEndpointsTest {
         // Six or seven attempts, a retry after 30 s, and then one a minute.
         assertThat(scene.queue.allDead(10)).isEmpty();
         assertThat(scene.callsTo(all.get(0)::equals)).hasSizeBetween(12, 14);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3_600})
+    void a_handler_that_polls_or_schedules_its_items_does_not_delay_the_others(int seconds) {
+        List<Endpoint> one = scene.register("t", 2, 1, 1).subList(0, 1);
+        scene.answers.put(
+                one.get(0),
+                item -> item.event().entity().id().equals("healthy")
+                        ? scene.accept(item)
+                        : Outcome.retry(ofSeconds(seconds)));
+        scene.consume(scene.fanout, 8);
+
+        scene.send(one, 30);
+        scene.send(one.get(0), "healthy");
+        scene.pass(SECOND);
+
+        assertThat(scene.delivered).hasSize(1);
+    }
+
+    @Test
+    void items_that_fail_now_and_then_do_not_slow_their_instance() {
+        List<Endpoint> one = scene.register("t", 2, 1, 1).subList(0, 1);
+        scene.answers.put(
+                one.get(0),
+                item -> Integer.parseInt(item.event().entity().id().substring(1)) % 10 < 3
+                        ? scene.refuse(item)
+                        : scene.accept(item));
+        scene.consume(scene.fanout, 8);
+
+        scene.send(one, 300);
+        scene.pass(ofSeconds(6));
+
+        assertThat(scene.delivered).hasSize(210);
+    }
+
+    @Test
+    void slow_poison_items_do_not_slow_their_instance() {
+        List<Endpoint> one = scene.register("t", 2, 1, 8).subList(0, 1);
+        scene.callTime = ofMillis(1_100);
+        scene.answers.put(one.get(0), item -> {
+            Outcome outcome = scene.accept(item);
+            return item.event().entity().id().equals("healthy")
+                    ? outcome
+                    : Outcome.failed(new IllegalArgumentException("invalid"));
+        });
+        scene.consume(scene.fanout, 8);
+
+        scene.send(one, 16);
+        scene.send(one.get(0), "healthy");
+        scene.pass(ofSeconds(6));
+
+        assertThat(scene.delivered).hasSize(1);
+    }
+
+    @Test
+    void skipped_items_end_a_backoff() {
+        List<Endpoint> one = scene.register("t", 2, 1, 8).subList(0, 1);
+        scene.answers.put(one.get(0), scene::refuse);
+        scene.consume(scene.fanout, 8);
+        scene.send(one, 1_000);
+        scene.pass(ofSeconds(5));
+
+        scene.answers.put(one.get(0), item -> {
+            scene.accept(item);
+            return Outcome.skip("obsolete");
+        });
+        scene.pass(ofSeconds(10));
+
+        assertThat(scene.delivered.size()).isGreaterThan(900);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_shared_target_of_few_tenants_is_an_error(boolean isDeclared) {
+        List<Endpoint> active = scene.register("t", isDeclared ? 30 : 6, 1, 1).subList(0, 5);
+        active.forEach(one -> scene.answers.put(
+                one,
+                item -> isDeclared ? Outcome.failed(new OutageException("mail server", null)) : scene.refuse(item)));
+        scene.consume(scene.fanout, 8);
+
+        scene.send(active, 3);
+        scene.pass(ofMinutes(1));
+
+        assertThat(kinds()).contains("store_down");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void retry_now_ends_the_backoff_of_an_endpoint_that_throttled_or_hung(boolean hangs) {
+        for (int seconds = 70; seconds < 90; seconds += 3) {
+            scene.close();
+            scene = new Endpoints(seconds, child -> child);
+            List<Endpoint> one = scene.register("t", 2, 1, 1).subList(0, 1);
+            scene.answers.put(one.get(0), hangs ? scene::hang : item -> Outcome.retry(ofMinutes(1)));
+            scene.consume(scene.another(), 8);
+            scene.send(one, 15);
+            scene.pass(ofSeconds(seconds));
+
+            scene.answers.clear();
+            scene.queue.retryNow("t0", "e0");
+            scene.pass(ofSeconds(hangs ? 8 : 3));
+
+            assertThat(scene.delivered.size()).as("after %d s", seconds).isGreaterThanOrEqualTo(14);
+        }
     }
 
     private List<String> kinds() {
