@@ -39,8 +39,8 @@ class DeepLinesTest {
         try (Connection connection = database.connect();
                 PreparedStatement page = connection.prepareStatement(search)) {
             connection.setAutoCommit(false);
-            page.setLong(1, database.number("select max(no) - 1 from fanout.queue_instance"));
-            page.setString(2, "reviews");
+            page.setString(1, "reviews");
+            page.setLong(2, database.number("select max(no) - 1 from fanout.queue_instance"));
             page.setInt(3, INSTANCES);
             page.execute();
 
