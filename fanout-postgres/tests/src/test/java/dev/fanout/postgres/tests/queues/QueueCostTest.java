@@ -30,7 +30,6 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that an item costs the same number of buffers or statements in a small and in a large installation. */
 @Tag("long")
-@Tag("core")
 class QueueCostTest {
     private static final int EVENTS = 60;
     private static final String BUFFERS = "shared_blks_hit + shared_blks_read";
@@ -176,7 +175,10 @@ class QueueCostTest {
         final Semaphore handled = new Semaphore(0);
         Fanout<Connection> fanout;
         private final long oid = monitor.number("select oid from pg_database where datname = ?", database.name());
-        private final String ownStatements = "pg_stat_statements where dbid = " + oid;
+        /** The health check runs at fixed times, with or without events, and reads a bounded number of instances. */
+        private final String ownStatements =
+                "pg_stat_statements where dbid = " + oid + " and query not like '%read-statistics%'";
+
         private final int queues;
         private int entities;
 
