@@ -98,6 +98,10 @@ final class DeclaredInstance {
         this.template = spec;
     }
 
+    String queue() {
+        return queue;
+    }
+
     String capability() {
         return Announcements.instanceFilter(queue, spec);
     }
@@ -123,9 +127,9 @@ final class DeclaredInstance {
                 .isPresent();
     }
 
-    /** Widens or narrows the stored filter. Leaves an instance that was removed. */
-    synchronized void reconcile(boolean isNode) {
-        Stored now = declared ? refresh() : null;
+    /** Widens or narrows the stored filter. Leaves an instance that was removed. {@code latestChange} is -1 if unknown. */
+    synchronized void reconcile(boolean isNode, long latestChange) {
+        Stored now = !declared ? null : latestChange == knownChange ? stored.get(spec.tenant()) : refresh();
         if (now == null) {
             return;
         }

@@ -13,6 +13,8 @@ import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Queues.Registration;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.InstanceProbes;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -148,7 +150,15 @@ public final class DeclaredInstances implements Worker {
         if (paused || all.isEmpty()) {
             return NextStep.ON_SIGNAL;
         }
-        all.values().forEach(instance -> instance.reconcile(isNode.getAsBoolean()));
+        List<DeclaredInstance> instances = List.copyOf(all.values());
+        List<Long> changes = store.extension(InstanceProbes.class)
+                .filter(any -> instances.size() > 1)
+                .map(probes -> probes.latestChanges(
+                        instances.stream().map(DeclaredInstance::queue).toList()))
+                .orElse(Collections.nCopies(instances.size(), -1L));
+        for (int i = 0; i < instances.size(); i++) {
+            instances.get(i).reconcile(isNode.getAsBoolean(), changes.get(i));
+        }
         return NextStep.idleFor(settings.leaseLength().dividedBy(5));
     }
 

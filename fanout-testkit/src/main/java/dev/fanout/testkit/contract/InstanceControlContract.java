@@ -112,6 +112,15 @@ abstract class InstanceControlContract<T> extends QueueFixture<T> {
     }
 
     @Test
+    void one_probe_finds_the_latest_change_of_several_queues() {
+        withItems("a", 0);
+        withItems("b", 0);
+
+        assertThat(extension(InstanceProbes.class).latestChanges(List.of("unknown", QUEUE)))
+                .containsExactly(0L, store.queues().changes(QUEUE, 0, 10).get(1).change());
+    }
+
+    @Test
     void a_bulk_claim_names_the_instances_that_it_has_drained() {
         long drained = withItems("one", 1);
         List<Long> both = List.of(drained, withItems("two", 2));

@@ -45,6 +45,7 @@ record UnreliableCalls(Object target, Connection connection) implements Invocati
             "gates",
             "holdings",
             "horizon",
+            "latestChanges",
             "list",
             "now",
             "of",

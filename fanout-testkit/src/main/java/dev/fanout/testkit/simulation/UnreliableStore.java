@@ -114,6 +114,11 @@ final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
             }
 
             @Override
+            public List<Long> latestChanges(List<String> queues) {
+                return probes.latestChanges(queues);
+            }
+
+            @Override
             public BulkClaim claimInBulk(List<Long> instances, int most, Duration lease) {
                 BulkClaim claimed = probes.claimInBulk(instances, most, lease);
                 queueChecker.claimed(instances, claimed.claims(), lease, store.claims());

@@ -149,7 +149,9 @@ class QueueCostTest {
     private static Node withConsumers(int queues) {
         Node node = new Node(queues);
         for (int queue = 0; queue < queues; queue++) {
-            node.register(queue, 1, queue == 0 ? "order" : "invoice");
+            node.fanout
+                    .queue("jobs" + queue)
+                    .declare(InstanceSpec.of("i0").filter(Filter.type(queue == 0 ? "order" : "invoice")));
             node.consume(queue, queue % 2 == 0 ? "i0" : null);
         }
         return node;

@@ -93,6 +93,11 @@ final class Witness extends ForwardingStore<Connection> {
             }
 
             @Override
+            public List<Long> latestChanges(List<String> queues) {
+                return probes.latestChanges(queues);
+            }
+
+            @Override
             public BulkClaim claimInBulk(List<Long> instances, int most, Duration lease) {
                 AtomicReference<BulkClaim> claimed = new AtomicReference<>();
                 new Watched(store.claims()).handed(() -> {
