@@ -72,7 +72,7 @@ class WebhooksRecipeTest {
 
     @Test
     void each_endpoint_affects_only_itself(TestDatabase database) throws Exception {
-        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getByName("127.0.0.1"), 0), 0);
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", exchange -> {
             String tenant = exchange.getRequestURI().getPath().substring(1);
             int status = answers.getOrDefault(tenant, 204);

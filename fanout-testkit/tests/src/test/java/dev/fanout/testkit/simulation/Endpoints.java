@@ -8,6 +8,7 @@ import dev.fanout.ChildSpec;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
+import dev.fanout.FanoutBuilder;
 import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
@@ -72,9 +73,12 @@ final class Endpoints implements AutoCloseable {
 
     /** Returns the engine of a further process, which is not started. */
     Fanout<MemoryTransaction> another() {
+        return builder().build();
+    }
+
+    FanoutBuilder<MemoryTransaction> builder() {
         return Fanout.builder(database.connect(scheduler.newProcess())).stream("orders", s -> s.entities("order"))
-                .child(QUEUE, c -> options.apply(c.of("orders").queue()))
-                .build();
+                .child(QUEUE, c -> options.apply(c.of("orders").queue()));
     }
 
     /** Registers the instances of some tenants, whose names begin with a prefix. */
@@ -94,7 +98,7 @@ final class Endpoints implements AutoCloseable {
         engine.queue(QUEUE).consume(ConsumerSpec.of(this::handle).concurrency(threads));
     }
 
-    private Outcome handle(Queue.Item item) throws Exception {
+    Outcome handle(Queue.Item item) throws Exception {
         Endpoint endpoint = new Endpoint(item.tenant(), item.instance());
         Call call = new Call(
                 endpoint,
@@ -120,8 +124,8 @@ final class Endpoints implements AutoCloseable {
         throw new SocketTimeoutException("timed out");
     }
 
-    Outcome refuse(Queue.Item item) throws Exception {
-        throw new ConnectException("refused");
+    Outcome refuse(Queue.Item item) {
+        return Outcome.failed(new ConnectException("refused"));
     }
 
     /** Appends events of new entities for each endpoint. */

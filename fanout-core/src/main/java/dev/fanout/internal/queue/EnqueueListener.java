@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.queue;
+
+import dev.fanout.spi.Claims.Line;
+import java.util.List;
+
+/** Receives the instances for which this process has committed items. */
+@FunctionalInterface
+public interface EnqueueListener {
+
+    /** {@code isOnlyWriter} means that no other process enqueues for the queue, because its stream has one partition. */
+    void enqueued(String queue, List<Line> lines, boolean isOnlyWriter);
+}

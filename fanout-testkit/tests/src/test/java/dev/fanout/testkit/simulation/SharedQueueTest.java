@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.simulation;
+
+import static dev.fanout.testkit.simulation.Endpoints.QUEUE;
+import static dev.fanout.testkit.simulation.Endpoints.SECOND;
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.ConsumerSpec;
+import dev.fanout.Fanout;
+import dev.fanout.FanoutListener;
+import dev.fanout.testkit.memory.MemoryTransaction;
+import dev.fanout.testkit.simulation.Endpoints.Endpoint;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Consumers claim only for a reason, which must cost nothing where several consumers or processes share a queue. */
+class SharedQueueTest {
+
+    @Test
+    void two_consumers_share_a_slow_batch_after_a_fast_burst() {
+        try (Endpoints scene = new Endpoints(1, child -> child)) {
+            List<Endpoint> one = scene.register("t", 1, 1, 1_000);
+            scene.callTime = Duration.ZERO;
+            for (int i = 0; i < 2; i++) {
+                scene.queue.consume(
+                        ConsumerSpec.of(scene::handle).instance("t0", "e0").concurrency(4));
+            }
+            scene.send(one, 300);
+            scene.pass(ofSeconds(10));
+
+            scene.callTime = ofMillis(300);
+            scene.send(one, 16);
+            scene.pass(SECOND);
+
+            assertThat(scene.delivered).hasSize(316);
+        }
+    }
+
+    @Test
+    void a_new_process_reports_the_depth_of_an_instance_that_gets_no_further_item() {
+        try (Endpoints scene = new Endpoints(1, child -> child)) {
+            List<Endpoint> both = scene.register("t", 2, 1, 1);
+            scene.send(both.subList(0, 1), 6);
+            scene.pass(SECOND);
+            Map<String, Integer> depths = new HashMap<>();
+            Fanout<MemoryTransaction> next = scene.builder()
+                    .listener(new FanoutListener() {
+                        @Override
+                        public void depth(String queue, String tenant, String instance, int items) {
+                            depths.put(tenant, items);
+                        }
+                    })
+                    .build();
+            next.queue(QUEUE).consume(ConsumerSpec.of(scene::handle).instance("t1", "e0"));
+
+            scene.send(both.subList(1, 2), 1);
+            scene.pass(ofSeconds(5));
+
+            assertThat(depths).containsEntry("t0", 6);
+        }
+    }
+}
