@@ -29,7 +29,7 @@ final class Peers {
         return Optional.of(load("SearchComparison", DocumentsFigure.Part.class));
     }
 
-    /** Returns db-scheduler, if it is on the class path. It runs only in the group {@code flow}. */
+    /** Returns db-scheduler, if it is on the class path. This contender runs only in the group {@code flow}. */
     static Optional<Contender> scheduler() {
         if (Peers.class.getResource("/com/github/kagkarlsson/scheduler/Scheduler.class") == null) {
             return Optional.empty();
