@@ -21,7 +21,7 @@ class RoundRobinInstanceSelectorTest {
 
     @Test
     void a_line_that_was_only_empty_is_claimed_from_like_a_plain_one_once_more() {
-        instanceSelector.found(List.of(A, B));
+        instanceSelector.found(List.of(A, B), true);
         instanceSelector.claimed(instanceSelector.next(ClaimMode.BULK, 10, Set.of()), List.of(), false, ClaimMode.BULK);
 
         List<Line> odd = instanceSelector.next(ClaimMode.BULK_RETRY, 10, Set.of());
@@ -36,8 +36,19 @@ class RoundRobinInstanceSelectorTest {
     }
 
     @Test
+    void an_instance_that_a_scan_found_busy_is_claimed_in_bulk_once_it_is_settled() {
+        instanceSelector.claimed(List.of(A, B), List.of(item(A), item(B)), true, ClaimMode.BULK);
+        instanceSelector.found(List.of(A, B), true);
+
+        instanceSelector.settled(A);
+
+        assertThat(instanceSelector.next(ClaimMode.SINGLE, 10, Set.of())).containsExactly(B);
+        assertThat(instanceSelector.next(ClaimMode.BULK, 10, Set.of())).containsExactly(A);
+    }
+
+    @Test
     void a_line_that_gives_nothing_is_looked_at_by_itself_however_much_others_give() {
-        instanceSelector.found(List.of(A, B, C));
+        instanceSelector.found(List.of(A, B, C), true);
         instanceSelector.claimed(instanceSelector.next(ClaimMode.BULK, 10, Set.of()), List.of(), false, ClaimMode.BULK);
 
         instanceSelector.claimed(
@@ -52,7 +63,7 @@ class RoundRobinInstanceSelectorTest {
 
     @Test
     void a_line_in_which_nothing_is_found_either_way_is_forgotten() {
-        instanceSelector.found(List.of(A));
+        instanceSelector.found(List.of(A), true);
         for (ClaimMode claimMode : List.of(ClaimMode.BULK, ClaimMode.BULK_RETRY, ClaimMode.SINGLE)) {
             List<Line> lines = instanceSelector.next(claimMode, 1, Set.of());
             assertThat(lines).containsExactly(A);
