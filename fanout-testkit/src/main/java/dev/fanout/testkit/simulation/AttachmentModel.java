@@ -271,7 +271,11 @@ final class AttachmentModel {
 
     /** Returns whether a record is erased, and reaches this child only if it may hold the entity. */
     boolean mayFilterErased(Entry entry) {
-        return !child.acceptsTombstones() && erasures.covers(entry.entity(), entry.version());
+        return mayFilterErased(entry.entity(), entry.version());
+    }
+
+    boolean mayFilterErased(EntityRef entity, long version) {
+        return !child.acceptsTombstones() && erasures.covers(entity, version);
     }
 
     void setPredecessor(@Nullable AttachmentModel other) {

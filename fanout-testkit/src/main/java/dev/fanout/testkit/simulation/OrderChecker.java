@@ -31,6 +31,9 @@ import java.util.stream.LongStream;
  *   <li>At least 8 first attempts in a row have failed for at least 5 seconds, and no oldest event has succeeded since. Once
  *       an owner has waited that long, 8 failures in a row suffice.
  * </ul>
+ *
+ * <p>A child may also pass a tombstone that its filter rejects. The tombstone can arrive later, once the child has received the
+ * entity.
  */
 final class OrderChecker {
 
@@ -135,7 +138,7 @@ final class OrderChecker {
                     && earlier.version() < blockedFrom.getOrDefault(earlier.entity(), Long.MAX_VALUE)) {
                 if (mayProbe) {
                     isOldest &= !isWaiting(target, earlier);
-                } else {
+                } else if (!target.mayFilterErased(earlier.entity(), earlier.version())) {
                     known.passedBy.computeIfAbsent(
                             i, first -> event + ", which passed it at " + Duration.ofNanos(now.getAsLong()));
                 }
