@@ -22,7 +22,7 @@ final class GuideProject extends URLClassLoader {
     private static final Pattern OWN_FILES =
             Pattern.compile("application\\.properties|schema\\.sql|product-mapping\\.json");
 
-    /** The guide leaves the imports of its repository to the IDE. */
+    /** The page's own imports also serve its other snippets, and need their libraries. */
     private static final String IMPORTS = """
             package com.example.shop;
             import java.time.*;
@@ -59,15 +59,22 @@ final class GuideProject extends URLClassLoader {
             }
         }
         for (String java : blocks(chapter, "java")) {
-            for (String source : java.startsWith("package")
-                    ? List.of(java)
-                    : Stream.of(java.split("\n\n(?=public)"))
-                            .map(IMPORTS::concat)
-                            .toList()) {
-                String name = source.replaceFirst("(?sm).*?^(?:public )?(?:class|record|interface) (\\w+).*", "$1");
-                sources.add(append(name + ".java", source).toString());
-            }
+            addSource(java);
         }
+    }
+
+    /** Adds the Spring Data repository to which the chapter on search links. */
+    void addRepository() throws IOException {
+        String java = Files.readString(Path.of("../../../docs/reference/opensearch.md"))
+                .replaceFirst("(?s).*<!-- snippet: search-repository -->\n```java\n(.*?)```.*", "$1");
+        for (String type : java.split("\n\n(?=public)", -1)) {
+            addSource(IMPORTS + type);
+        }
+    }
+
+    private void addSource(String source) throws IOException {
+        String name = source.replaceFirst("(?sm).*?^(?:public )?(?:class|record|interface) (\\w+).*", "$1");
+        sources.add(append(name + ".java", source).toString());
     }
 
     Path append(String file, String text) throws IOException {

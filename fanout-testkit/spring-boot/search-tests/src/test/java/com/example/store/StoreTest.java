@@ -115,6 +115,7 @@ class StoreTest {
             for (String chapter : List.of("getting-started", "read-model", "mail", "search", "test")) {
                 project.follow(chapter);
             }
+            project.addRepository();
             project.append("application.properties", "spring.elasticsearch.uris=" + server.uri + "\n");
             project.compile();
             String name = database.text("select quote_ident(current_database())");
