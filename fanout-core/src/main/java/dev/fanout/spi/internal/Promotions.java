@@ -28,7 +28,7 @@ public interface Promotions {
      *
      * @param tokens the sum of its partitions' fencing tokens, which is lower on a primary that lost a change of owner
      * @param recent the latest records that the node read, whose events must exist
-     * @param earlier the last of each partition's other records, whose publication must exist
+     * @param earlier the last of each partition's other records, and any whose position was just reused; their publication must exist
      */
     record Evidence(int attachment, long tokens, List<Read> recent, List<Read> earlier) {}
 

@@ -6,8 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Children.Child;
 import dev.fanout.Fanout;
+import dev.fanout.FanoutListener;
 import dev.fanout.Status.Problem;
 import dev.fanout.postgres.PostgresStore;
+import dev.fanout.postgres.internal.jdbc.ChannelNames;
+import dev.fanout.postgres.internal.jdbc.SchemaName;
 import dev.fanout.postgres.tests.kit.Diary;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.spi.internal.Promotions;
@@ -24,6 +27,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -50,6 +55,10 @@ class PromotionTest {
     private final HikariDataSource pool = new HikariDataSource();
     private final Diary diary = new Diary();
     private final List<Fanout<Connection>> nodes = new ArrayList<>();
+
+    /** While the test holds the write lock, each node stops before it replaces the workers of the old primary. */
+    private final ReadWriteLock noticing = new ReentrantReadWriteLock();
+
     private Fanout<Connection> fanout;
 
     @BeforeAll
@@ -71,6 +80,13 @@ class PromotionTest {
         for (int i = 0; i < 2; i++) {
             fanout = Engines.on(pool)
                     .child("mail", child -> child.of(Engines.STREAM).projection(diary))
+                    .listener(new FanoutListener() {
+                        @Override
+                        public void restored(int incarnation) {
+                            noticing.readLock().lock();
+                            noticing.readLock().unlock();
+                        }
+                    })
                     .build();
             nodes.add(fanout);
             fanout.start();
@@ -168,6 +184,35 @@ class PromotionTest {
         assertThat(fanout.upgraded()).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void events_that_a_node_reads_before_it_notices_the_promotion_do_not_change_the_verdict(boolean lost) {
+        stopReplication();
+        if (lost) {
+            deliver("lost");
+        }
+        await(() -> old.number("select sum(head - position) from fanout.progress") == 0);
+        promoted.text("select pg_promote()");
+        noticing.writeLock().lock();
+        try {
+            moveAddress();
+            awaitIncarnation();
+            append(1_100);
+            // Publishes like the relay of a node that has noticed the promotion.
+            promoted.execute("with taken as (delete from fanout.outbox returning *)"
+                    + " insert into fanout.log (stream, partition, position, event_seq, committed_at)"
+                    + " select stream, partition, (select max(position) from fanout.log) + row_number() over (order by id),"
+                    + " event_seq, now() from taken");
+            promoted.execute("notify " + new ChannelNames(old.name(), new SchemaName("fanout")).published());
+            diary.awaitLine("many", 1);
+        } finally {
+            noticing.writeLock().unlock();
+        }
+
+        awaitVerdict();
+        assertThat(isMarked()).isEqualTo(lost);
+    }
+
     @Test
     void the_mark_stays_until_every_node_that_can_run_the_child_has_reported() {
         long silent;
@@ -221,9 +266,17 @@ class PromotionTest {
     }
 
     private void promote() {
+        moveAddress();
+        promoted.text("select pg_promote()");
+        awaitIncarnation();
+    }
+
+    private void moveAddress() {
         address.moveTo(promoted.jdbcUrl());
         pool.getHikariPoolMXBean().softEvictConnections();
-        promoted.text("select pg_promote()");
+    }
+
+    private void awaitIncarnation() {
         await(() -> promoted.number("select max(no) from fanout.incarnation") == 1);
     }
 
