@@ -27,8 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.locks.ReadWriteLock;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -56,8 +55,8 @@ class PromotionTest {
     private final Diary diary = new Diary();
     private final List<Fanout<Connection>> nodes = new ArrayList<>();
 
-    /** While the test holds the write lock, each node stops before it replaces the workers of the old primary. */
-    private final ReadWriteLock noticing = new ReentrantReadWriteLock();
+    /** Each node waits for this before it replaces the workers of the old primary. */
+    private volatile CompletableFuture<Boolean> noticed = CompletableFuture.completedFuture(true);
 
     private Fanout<Connection> fanout;
 
@@ -83,8 +82,7 @@ class PromotionTest {
                     .listener(new FanoutListener() {
                         @Override
                         public void restored(int incarnation) {
-                            noticing.readLock().lock();
-                            noticing.readLock().unlock();
+                            noticed.join();
                         }
                     })
                     .build();
@@ -193,7 +191,7 @@ class PromotionTest {
         }
         await(() -> old.number("select sum(head - position) from fanout.progress") == 0);
         promoted.text("select pg_promote()");
-        noticing.writeLock().lock();
+        noticed = new CompletableFuture<>();
         try {
             moveAddress();
             awaitIncarnation();
@@ -206,7 +204,7 @@ class PromotionTest {
             promoted.execute("notify " + new ChannelNames(old.name(), new SchemaName("fanout")).published());
             diary.awaitLine("many", 1);
         } finally {
-            noticing.writeLock().unlock();
+            noticed.complete(true);
         }
 
         awaitVerdict();
