@@ -112,6 +112,15 @@ public @interface FanoutConsumer {
     Class<? extends Throwable>[] noRetryOn() default {};
 
     /**
+     * Whether each instance is one target, such as a webhook's endpoint. Requires {@link #stream()}.
+     *
+     * @return true to pause a whole instance after transient failures or a deferral
+     * @see dev.fanout.ChildSpec#backOffByInstance()
+     * @since 0.11.0
+     */
+    boolean backOffByInstance() default false;
+
+    /**
      * The most items that each instance of this bean delivers, on all nodes together. Requires {@link #stream()} on a
      * bean of the queue.
      *

@@ -80,6 +80,10 @@ record ChildAttributes(DeclaredBean bean, String subject, ChildSpec<Connection> 
         return value ? with(child.strictOrder()) : this;
     }
 
+    ChildAttributes backOffByInstance(boolean value) {
+        return value ? with(child.backOffByInstance()) : this;
+    }
+
     /** Applies an attribute unless it resolves to the empty string. */
     ChildAttributes optional(
             String attribute, String value, BiFunction<ChildSpec<Connection>, String, ChildSpec<Connection>> set) {

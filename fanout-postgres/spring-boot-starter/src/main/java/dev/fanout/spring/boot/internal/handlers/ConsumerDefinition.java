@@ -82,6 +82,7 @@ record ConsumerDefinition(
                 .retrySchedule(annotation.retrySchedule())
                 .retryOn(annotation.retryOn())
                 .noRetryOn(annotation.noRetryOn())
+                .backOffByInstance(annotation.backOffByInstance())
                 .child()
                 .retryTransientFailures(annotation.retryTransientFailures());
         String retryAttribute = differentRetryAttribute(queue, named.child());
@@ -169,6 +170,9 @@ record ConsumerDefinition(
         }
         if (one.retriesTransientFailures() != other.retriesTransientFailures()) {
             return "retryTransientFailures";
+        }
+        if (one.backsOffByInstance() != other.backsOffByInstance()) {
+            return "backOffByInstance";
         }
         if (!Set.copyOf(one.retryOnTypes()).equals(Set.copyOf(other.retryOnTypes()))) {
             return "retryOn";
