@@ -283,7 +283,7 @@ final class DeclaredInstance {
     private Outcome leave(Queue.Item item) {
         Duration delay = settings.pollInterval().multipliedBy(item.attempt());
         Duration longest = settings.leaseLength().dividedBy(2);
-        return Outcome.retry(delay.compareTo(longest) < 0 ? delay : longest);
+        return Outcome.failed(new DeferredItemException(delay.compareTo(longest) < 0 ? delay : longest));
     }
 
     /** Discards what was read, because a restore may have undone it. */

@@ -28,13 +28,15 @@ import org.jspecify.annotations.Nullable;
  * @param schedule the declared intervals, which apply to every failure that is not permanent; empty if there are none
  * @param retriesByRule whether what {@link FailureKind} takes for transient is retried, without being listed
  * @param strictOrder whether a failing event holds its partition, and is never parked
+ * @param backsOffByInstance whether each instance of the queue is one target
  */
 public record FailurePolicy(
         List<Duration> schedule,
         boolean retriesByRule,
         List<Class<? extends Throwable>> retryOn,
         List<Class<? extends Throwable>> noRetryOn,
-        boolean strictOrder) {
+        boolean strictOrder,
+        boolean backsOffByInstance) {
 
     /**
      * 55 retries in three days, 31 of them on the first. They are under a minute apart for six minutes, so that a short
@@ -52,7 +54,7 @@ public record FailurePolicy(
 
     /** The policy for failures that are not retried after parking. */
     public static final FailurePolicy WITHOUT_RETRIES =
-            new FailurePolicy(List.of(), false, List.of(), List.of(), false);
+            new FailurePolicy(List.of(), false, List.of(), List.of(), false, false);
 
     /** An entity that was not tried for this long, as after a rollback or a long pause, waits for an operator. */
     public static final Duration STALE_AFTER = Duration.ofDays(7);
@@ -85,7 +87,7 @@ public record FailurePolicy(
     public static FailurePolicy of(@Nullable ChildSpec<?> child, Settings settings) {
         if (child == null) {
             return new FailurePolicy(
-                    settings.retrySchedule(), settings.retryTransientFailures(), List.of(), List.of(), false);
+                    settings.retrySchedule(), settings.retryTransientFailures(), List.of(), List.of(), false, false);
         }
         boolean inherits = child.retryIntervals().isEmpty() && child.inheritsRetrySchedule();
         return new FailurePolicy(
@@ -93,7 +95,8 @@ public record FailurePolicy(
                 settings.retryTransientFailures() && child.retriesTransientFailures(),
                 child.retryOnTypes(),
                 child.noRetryOnTypes(),
-                child.isStrictOrder());
+                child.isStrictOrder(),
+                child.backsOffByInstance());
     }
 
     /** Returns whether {@link #TRANSIENT_SCHEDULE} applies to any failure. {@link #isRetriedAutomatically} says to which. */

@@ -3,6 +3,7 @@ package dev.fanout.internal.runtime;
 
 import dev.fanout.CodecException;
 import dev.fanout.FanoutException;
+import dev.fanout.OutageException;
 import dev.fanout.internal.json.JacksonExceptionRedactor;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -114,6 +115,11 @@ public final class FailureText {
     /** Adds the rule that makes a failure transient to its text. */
     public static String withRule(String text, String rule) {
         return text + RULE + shortened(firstLine(rule), MAX_RULE);
+    }
+
+    /** Returns whether a stored text is that of a transient failure or a declared outage. */
+    public static boolean isTransient(String text) {
+        return text.contains(RULE) || text.contains(OutageException.class.getName());
     }
 
     /** Returns the summary line of a stored text, followed by its rule if it has one. */

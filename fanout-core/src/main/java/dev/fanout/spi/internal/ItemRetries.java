@@ -2,12 +2,16 @@
 package dev.fanout.spi.internal;
 
 import dev.fanout.spi.Claims.Claim;
+import dev.fanout.spi.Claims.Line;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
 /** Reads the queue items that are being retried. An item is <em>requeued</em> if it has been dead and is live again. */
 public interface ItemRetries {
+
+    /** The most instances that {@link #failing} lists. */
+    int MAX_FAILING = 10_000;
 
     /**
      * The progress of a requeued item since its last requeue.
@@ -27,6 +31,16 @@ public interface ItemRetries {
     record Stalled(
             String queue, boolean requeued, long items, String tenant, String instance, Duration age, String cause) {}
 
+    /**
+     * An instance with live items that have failed, and that no success in the instance has {@linkplain #markPassed passed}.
+     *
+     * @param items the number of those items
+     * @param deliveries the sum of their deliveries
+     * @param age the time since the oldest was enqueued
+     * @param cause the last failure of the oldest
+     */
+    record Failing(Line instance, long items, long deliveries, Duration age, String cause) {}
+
     /** Returns those of some claimed items that are requeued, and that the caller still owns. */
     Map<Claim, Requeued> requeued(List<Claim> claims);
 
@@ -44,4 +58,13 @@ public interface ItemRetries {
      * @param deferredAge the age from which it is stalled otherwise
      */
     List<Stalled> stalled(int attempts, Duration failingAge, Duration deferredAge);
+
+    /** Records a success in each of some instances, which shows that their failed items fail for their own reasons. */
+    void markPassed(List<Long> instances);
+
+    /** Lists the failing instances of a queue that are not paused, oldest first. It visits no instance without a held item. */
+    List<Failing> failing(String queue);
+
+    /** Counts the instances of a queue that are not paused, up to a limit. */
+    int countActive(String queue, int limit);
 }

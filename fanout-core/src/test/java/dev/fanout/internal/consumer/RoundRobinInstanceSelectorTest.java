@@ -22,17 +22,19 @@ class RoundRobinInstanceSelectorTest {
     @Test
     void a_line_that_was_only_empty_is_claimed_from_like_a_plain_one_once_more() {
         instanceSelector.found(List.of(A, B), true);
-        instanceSelector.claimed(instanceSelector.next(ClaimMode.BULK, 10, Set.of()), List.of(), false, ClaimMode.BULK);
+        instanceSelector.claimed(
+                instanceSelector.next(ClaimMode.BULK, 10, Set.of(), line -> true), List.of(), false, ClaimMode.BULK);
 
-        List<Line> odd = instanceSelector.next(ClaimMode.BULK_RETRY, 10, Set.of());
+        List<Line> odd = instanceSelector.next(ClaimMode.BULK_RETRY, 10, Set.of(), line -> true);
         assertThat(odd).containsExactlyInAnyOrder(A, B);
         instanceSelector.claimed(odd, List.of(item(A)), false, ClaimMode.BULK_RETRY);
 
-        assertThat(instanceSelector.next(ClaimMode.SINGLE, 10, Set.of()))
+        assertThat(instanceSelector.next(ClaimMode.SINGLE, 10, Set.of(), line -> true))
                 .as("what gave nothing")
                 .containsExactly(B);
         instanceSelector.settled(A);
-        assertThat(instanceSelector.next(ClaimMode.BULK, 10, Set.of())).containsExactly(A);
+        assertThat(instanceSelector.next(ClaimMode.BULK, 10, Set.of(), line -> true))
+                .containsExactly(A);
     }
 
     @Test
@@ -42,35 +44,48 @@ class RoundRobinInstanceSelectorTest {
 
         instanceSelector.settled(A);
 
-        assertThat(instanceSelector.next(ClaimMode.SINGLE, 10, Set.of())).containsExactly(B);
-        assertThat(instanceSelector.next(ClaimMode.BULK, 10, Set.of())).containsExactly(A);
+        assertThat(instanceSelector.next(ClaimMode.SINGLE, 10, Set.of(), line -> true))
+                .containsExactly(B);
+        assertThat(instanceSelector.next(ClaimMode.BULK, 10, Set.of(), line -> true))
+                .containsExactly(A);
     }
 
     @Test
     void a_line_that_gives_nothing_is_looked_at_by_itself_however_much_others_give() {
         instanceSelector.found(List.of(A, B, C), true);
-        instanceSelector.claimed(instanceSelector.next(ClaimMode.BULK, 10, Set.of()), List.of(), false, ClaimMode.BULK);
+        instanceSelector.claimed(
+                instanceSelector.next(ClaimMode.BULK, 10, Set.of(), line -> true), List.of(), false, ClaimMode.BULK);
 
         instanceSelector.claimed(
-                instanceSelector.next(ClaimMode.BULK_RETRY, 1, Set.of()), List.of(item(B)), true, ClaimMode.BULK_RETRY);
+                instanceSelector.next(ClaimMode.BULK_RETRY, 1, Set.of(), line -> true),
+                List.of(item(B)),
+                true,
+                ClaimMode.BULK_RETRY);
         instanceSelector.claimed(
-                instanceSelector.next(ClaimMode.BULK_RETRY, 1, Set.of()), List.of(item(C)), true, ClaimMode.BULK_RETRY);
+                instanceSelector.next(ClaimMode.BULK_RETRY, 1, Set.of(), line -> true),
+                List.of(item(C)),
+                true,
+                ClaimMode.BULK_RETRY);
         instanceSelector.claimed(
-                instanceSelector.next(ClaimMode.BULK_RETRY, 1, Set.of()), List.of(), false, ClaimMode.BULK_RETRY);
+                instanceSelector.next(ClaimMode.BULK_RETRY, 1, Set.of(), line -> true),
+                List.of(),
+                false,
+                ClaimMode.BULK_RETRY);
 
-        assertThat(instanceSelector.next(ClaimMode.SINGLE, 1, Set.of())).containsExactly(A);
+        assertThat(instanceSelector.next(ClaimMode.SINGLE, 1, Set.of(), line -> true))
+                .containsExactly(A);
     }
 
     @Test
     void a_line_in_which_nothing_is_found_either_way_is_forgotten() {
         instanceSelector.found(List.of(A), true);
         for (ClaimMode claimMode : List.of(ClaimMode.BULK, ClaimMode.BULK_RETRY, ClaimMode.SINGLE)) {
-            List<Line> lines = instanceSelector.next(claimMode, 1, Set.of());
+            List<Line> lines = instanceSelector.next(claimMode, 1, Set.of(), line -> true);
             assertThat(lines).containsExactly(A);
             instanceSelector.claimed(lines, List.of(), false, claimMode);
         }
         assertThat(Stream.of(ClaimMode.values())
-                        .flatMap(claimMode -> instanceSelector.next(claimMode, 1, Set.of()).stream()))
+                        .flatMap(claimMode -> instanceSelector.next(claimMode, 1, Set.of(), line -> true).stream()))
                 .isEmpty();
     }
 

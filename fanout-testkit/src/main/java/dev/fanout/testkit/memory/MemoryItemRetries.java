@@ -2,14 +2,19 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.spi.Claims.Claim;
+import dev.fanout.spi.Claims.Line;
 import dev.fanout.spi.internal.ItemRetries;
+import dev.fanout.spi.internal.SelectiveClaims;
+import dev.fanout.testkit.memory.QueueTable.InstanceRow;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** Implements {@link ItemRetries} in memory. */
 record MemoryItemRetries(MemoryDatabase database, NodeConnection nodeConnection) implements ItemRetries {
@@ -60,6 +65,51 @@ record MemoryItemRetries(MemoryDatabase database, NodeConnection nodeConnection)
             }
             return List.copyOf(sums.values());
         });
+    }
+
+    @Override
+    public void markPassed(List<Long> instances) {
+        nodeConnection.write(() -> {
+            instances.forEach(database.claims::markPassed);
+            return instances;
+        });
+    }
+
+    @Override
+    public List<Failing> failing(String queue) {
+        return nodeConnection.read(() -> active(queue)
+                .flatMap(row -> failing(row).stream())
+                .sorted(Comparator.comparing(Failing::age)
+                        .reversed()
+                        .thenComparingLong(one -> one.instance().no()))
+                .limit(MAX_FAILING)
+                .toList());
+    }
+
+    private Optional<Failing> failing(InstanceRow row) {
+        List<ClaimTable.UnsettledItem> failed = database.claims
+                .unpassed(row.no())
+                .filter(entry -> !entry.cause().equals(SelectiveClaims.DEFERRED))
+                .toList();
+        return failed.stream()
+                .findFirst()
+                .map(oldest -> new Failing(
+                        new Line(row.no(), row.spec().tenant(), row.spec().id()),
+                        failed.size(),
+                        failed.stream()
+                                .mapToLong(ClaimTable.UnsettledItem::attempts)
+                                .sum(),
+                        Duration.between(oldest.item().since(), database.clock.instant()),
+                        oldest.cause()));
+    }
+
+    @Override
+    public int countActive(String queue, int limit) {
+        return nodeConnection.read(() -> (int) active(queue).limit(limit).count());
+    }
+
+    private Stream<InstanceRow> active(String queue) {
+        return database.queues.instances(queue).filter(row -> !row.removed() && !database.queues.isPaused(row.no()));
     }
 
     private static Stalled add(Stalled sum, Stalled item) {

@@ -6,7 +6,9 @@ import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.Claims.Claim;
+import dev.fanout.spi.Claims.Line;
 import dev.fanout.spi.internal.ItemRetries;
+import dev.fanout.spi.internal.SelectiveClaims;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -69,6 +71,47 @@ public record PostgresItemRetries(StoreContext storeContext) implements ItemRetr
                                 row.getString(5),
                                 Duration.of(row.getLong(6), ChronoUnit.MICROS),
                                 row.getString(7)));
+            }
+        });
+    }
+
+    @Override
+    public void markPassed(List<Long> instances) {
+        storeContext.connectionRunner().autocommit("recording a success after a failure", connection -> {
+            try (PreparedStatement statement = prepare(connection, "queue/mark-passed")) {
+                Parameters.of(statement)
+                        .add(instances.stream().mapToLong(no -> no).toArray());
+                return statement.execute();
+            }
+        });
+    }
+
+    @Override
+    public List<Failing> failing(String queue) {
+        return storeContext.connectionRunner().autocommit("finding failing instances", connection -> {
+            try (PreparedStatement statement = prepare(connection, "queue/read-failing-instances")) {
+                Parameters.of(statement)
+                        .add(SelectiveClaims.DEFERRED)
+                        .add(queue)
+                        .add(MAX_FAILING);
+                return MultiResults.of(statement)
+                        .skip(1)
+                        .all(row -> new Failing(
+                                new Line(row.getLong(1), row.getString(2), row.getString(3)),
+                                row.getLong(4),
+                                row.getLong(5),
+                                Duration.of(row.getLong(6), ChronoUnit.MICROS),
+                                row.getString(7)));
+            }
+        });
+    }
+
+    @Override
+    public int countActive(String queue, int limit) {
+        return storeContext.connectionRunner().autocommit("counting instances", connection -> {
+            try (PreparedStatement statement = prepare(connection, "queue/count-active-instances")) {
+                Parameters.of(statement).add(queue).add(limit);
+                return (int) MultiResults.of(statement).skip(1).number();
             }
         });
     }

@@ -125,14 +125,16 @@ class FailingEndpointsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 200})
-    void an_endpoint_that_defers_every_item_backs_off(int inFlight) {
+    void an_endpoint_that_defers_every_item_backs_off_if_that_is_declared(int inFlight) {
+        scene.close();
+        scene = new Endpoints(1, child -> child.backOffByInstance());
         List<Endpoint> all = scene.register("t", 2, 1, inFlight);
         scene.answers.put(all.get(0), item -> Outcome.retry(ofSeconds(60)));
         scene.consume(scene.fanout, 8);
         scene.send(all.subList(0, 1), 200);
 
         scene.pass(ofSeconds(4));
-        assertThat(scene.calls).hasSizeBetween(8, 20);
+        assertThat(scene.calls).hasSizeBetween(1, 8);
 
         scene.answers.clear();
         scene.pass(ofSeconds(65));
