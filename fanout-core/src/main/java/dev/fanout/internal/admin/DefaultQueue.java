@@ -211,7 +211,7 @@ public final class DefaultQueue implements Queue {
         ItemClaimer itemClaimer = itemClaimer();
         List<Item> items = itemClaimer.claim(checkClaimSize(most), ConsumerSpec.checkLease(lease));
         checkKnown(items);
-        return itemUpcaster.claimed(items, itemClaimer);
+        return itemUpcaster.claimed(items, itemClaimer.settler());
     }
 
     @Override
@@ -221,7 +221,7 @@ public final class DefaultQueue implements Queue {
         List<Item> items =
                 itemClaimer.claim(named.tenant(), named.id(), checkClaimSize(most), ConsumerSpec.checkLease(lease));
         checkKnown(items);
-        return itemUpcaster.claimed(items, itemClaimer);
+        return itemUpcaster.claimed(items, itemClaimer.settler());
     }
 
     private static int checkClaimSize(int most) {
@@ -241,7 +241,7 @@ public final class DefaultQueue implements Queue {
 
     @Override
     public Settled acknowledge(List<Item> items) {
-        return itemClaimer().acknowledge(ArgumentChecks.requireNonNullElements("items", items));
+        return itemClaimer().settler().acknowledge(ArgumentChecks.requireNonNullElements("items", items));
     }
 
     @Override
@@ -250,18 +250,20 @@ public final class DefaultQueue implements Queue {
             throw new IllegalArgumentException(
                     "release for " + delay + "; use zero or more, at most " + ChildSpec.LONGEST_DELAY);
         }
-        return itemClaimer().release(ArgumentChecks.requireNonNullElements("items", items), delay);
+        return itemClaimer().settler().release(ArgumentChecks.requireNonNullElements("items", items), delay);
     }
 
     @Override
     public Settled fail(List<Item> items, String cause) {
         return itemClaimer()
+                .settler()
                 .fail(ArgumentChecks.requireNonNullElements("items", items), Objects.requireNonNull(cause, "cause"));
     }
 
     @Override
     public Settled extend(List<Item> items, Duration lease) {
         return itemClaimer()
+                .settler()
                 .extend(ArgumentChecks.requireNonNullElements("items", items), ConsumerSpec.checkLease(lease));
     }
 
@@ -286,7 +288,9 @@ public final class DefaultQueue implements Queue {
     @Override
     public long requeueUntil(String tenant, String instance, Instant until) {
         InstanceSpec named = named(tenant, instance);
-        long requeued = itemClaimer().requeueUntil(named.tenant(), named.id(), Objects.requireNonNull(until, "until"));
+        long requeued = itemClaimer()
+                .deadItems()
+                .requeueUntil(named.tenant(), named.id(), Objects.requireNonNull(until, "until"));
         checkKnown(requeued == 0 ? List.of() : List.of(requeued));
         return requeued;
     }
@@ -294,7 +298,7 @@ public final class DefaultQueue implements Queue {
     @Override
     public List<Dead> dead(String tenant, String instance, int limit) {
         InstanceSpec named = named(tenant, instance);
-        List<Dead> dead = itemClaimer().dead(named.tenant(), named.id(), checkLimit(limit));
+        List<Dead> dead = itemClaimer().deadItems().list(named.tenant(), named.id(), checkLimit(limit));
         checkKnown(dead);
         return dead.stream().map(itemUpcaster::dead).toList();
     }
@@ -302,14 +306,14 @@ public final class DefaultQueue implements Queue {
     @Override
     public long requeue(String tenant, String instance) {
         InstanceSpec named = named(tenant, instance);
-        long back = itemClaimer().requeue(named.tenant(), named.id());
+        long back = itemClaimer().deadItems().requeue(named.tenant(), named.id());
         checkKnown(back == 0 ? List.of() : List.of(back));
         return back;
     }
 
     @Override
     public long discard(List<Dead> items) {
-        return itemClaimer().discard(ArgumentChecks.requireNonNullElements("items", items));
+        return itemClaimer().deadItems().discard(ArgumentChecks.requireNonNullElements("items", items));
     }
 
     @Override

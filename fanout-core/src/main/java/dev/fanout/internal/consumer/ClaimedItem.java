@@ -2,6 +2,7 @@
 package dev.fanout.internal.consumer;
 
 import dev.fanout.Event;
+import dev.fanout.FanoutException;
 import dev.fanout.Queue.Item;
 import dev.fanout.spi.Claims.Claim;
 import dev.fanout.spi.Claims.Line;
@@ -27,5 +28,19 @@ record ClaimedItem(String queue, Line line, Claim claim, Event event) implements
     @Override
     public int attempt() {
         return claim.attempt();
+    }
+
+    /** Returns an item that the application has handed back, or refuses one that is not from this queue. */
+    static ClaimedItem of(String queue, Item item) {
+        if (!(item instanceof ClaimedItem claimed)) {
+            throw new IllegalArgumentException("an item that was not claimed from a queue: " + item);
+        }
+        if (!claimed.queue().equals(queue)) {
+            throw new IllegalArgumentException("queue '" + queue + "' was handed an item of instance "
+                    + claimed.tenant() + "/" + FanoutException.oneLine(claimed.instance())
+                    + " that was claimed from queue '" + claimed.queue()
+                    + "': settle it there; none of these items was changed");
+        }
+        return claimed;
     }
 }

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.consumer;
+
+import dev.fanout.Event;
+import dev.fanout.Queue.Item;
+import dev.fanout.Settings;
+import dev.fanout.internal.log.QueueItemEventCache;
+import dev.fanout.internal.log.QueueItemEventCache.Found;
+import dev.fanout.spi.Claims.Claim;
+import dev.fanout.spi.Claims.Holding;
+import dev.fanout.spi.Claims.Line;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/** Reads the events of claimed items, and gives back the claims whose events it cannot read. Thread-safe. */
+final class ItemLoader {
+
+    /**
+     * While no other event is readable either, a read failure counts only after this multiple of the allowed attempts.
+     */
+    private static final int UNREADABLE_ATTEMPTS_FACTOR = 3;
+
+    private static final String UNREADABLE = "its event can't be read";
+    private static final String GONE = "its event is not in the history any more";
+
+    private final String queue;
+    private final QueueItemEventCache itemEventCache;
+    private final ItemSettler settler;
+    private final Settings settings;
+
+    ItemLoader(String queue, QueueItemEventCache itemEventCache, ItemSettler settler, Settings settings) {
+        this.queue = queue;
+        this.itemEventCache = itemEventCache;
+        this.settler = settler;
+        this.settings = settings;
+    }
+
+    /** Returns the items of some claims on the given instances. */
+    List<Item> load(List<Line> lines, List<Claim> got) {
+        if (got.isEmpty()) {
+            itemEventCache.dropIfStale();
+            return List.of();
+        }
+        Map<Long, Line> names = lines.stream().collect(Collectors.toMap(Line::no, line -> line));
+        Found found = read(got, names);
+        List<Item> items = new ArrayList<>();
+        List<Claim> gone = new ArrayList<>();
+        List<Claim> unreadable = new ArrayList<>();
+        for (Claim claim : got) {
+            QueueItemEventCache.EventKey eventKey = QueueItemEventCache.EventKey.of(claim);
+            Event event = found.events().get(eventKey);
+            Line line = names.get(claim.line());
+            if (event != null && line != null) {
+                items.add(new ClaimedItem(queue, line, claim, event));
+            } else {
+                (found.unreadable().contains(eventKey) ? unreadable : gone).add(claim);
+            }
+        }
+        // A server that is short of memory fails every read. That counts against an event only if it persists.
+        boolean countsAsFailure = found.others()
+                || unreadable.stream()
+                        .allMatch(claim -> claim.attempt() > UNREADABLE_ATTEMPTS_FACTOR * settings.attempts());
+        try {
+            settler.releaseClaims(gone, names, new Holding(false, Duration.ZERO, true, 0, GONE));
+            settler.releaseClaims(
+                    unreadable,
+                    names,
+                    new Holding(false, settler.pauseOf(unreadable), countsAsFailure, settings.attempts(), UNREADABLE));
+        } catch (RuntimeException failure) {
+            if (items.isEmpty()) {
+                throw failure;
+            }
+            // Deliver the readable items. The others return when their lease expires.
+        }
+        return items;
+    }
+
+    /** Reads the events. On failure, releases the claims so that they need not wait for their lease to expire. */
+    private Found read(List<Claim> got, Map<Long, Line> lines) {
+        try {
+            return itemEventCache.of(queue, got);
+        } catch (RuntimeException unread) {
+            try {
+                settler.releaseClaims(got, lines, new Holding(false, settler.pauseOf(got), false, 0, null));
+            } catch (RuntimeException alsoThis) {
+                unread.addSuppressed(alsoThis);
+            }
+            throw unread;
+        }
+    }
+}
