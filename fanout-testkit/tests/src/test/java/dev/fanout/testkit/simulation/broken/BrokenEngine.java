@@ -203,7 +203,7 @@ enum BrokenEngine {
             Use.RETRY_SCHEDULES),
     ITEM_FAILURE_HIDDEN(
             "a consumer does not store a failure that it does not count",
-            "dev.fanout.internal.consumer.ConsumerWorker",
+            "dev.fanout.internal.consumer.OutcomeRecorder",
             "FailureVerdict.COUNTED, cause);",
             "FailureVerdict.COUNTED, verdict == FailureVerdict.COUNTED ? cause : null);"),
     RETRIED_ITEM_OVERTAKEN(

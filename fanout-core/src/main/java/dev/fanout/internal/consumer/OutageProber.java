@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.consumer;
+
+import dev.fanout.Queue.Item;
+import dev.fanout.internal.failure.ItemFailures;
+import dev.fanout.spi.Claims.Line;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out how far an apparent outage of one consumer's handler reaches. It chooses the items that the consumer calls while it backs
+ * off, and says whether the whole queue is starved. Not thread-safe.
+ */
+final class OutageProber {
+
+    /** While first attempts keep failing, they are the better probes, so this many precede each retry. */
+    private static final int PROBES_PER_RETRY = 4;
+
+    /** During a backoff, an instance that has not failed gets a call this often, however many others have failed. */
+    private static final long UNTRIED_INTERVAL = Duration.ofSeconds(3).toNanos();
+
+    /** Fewer instances can be down for unrelated reasons, even if the queue has no others. */
+    private static final int MIN_SHARING = 3;
+
+    private final ItemClaimer itemClaimer;
+    private final RetryClaimer retries;
+    private final ItemLeases itemLeases;
+    private final ItemFailures failures;
+    private final LastCalls lastCalls;
+    private final Duration lease;
+
+    private int probes;
+
+    /** The instance that every second probe claims from, to get past poison events that all instances share. */
+    private @Nullable Line focus;
+
+    private boolean probedFocus;
+    private long untriedProbedAt;
+
+    OutageProber(ConsumerWorker.ItemSource source, ConsumerWorker.FailureHandling handling, Duration lease, long now) {
+        this.itemClaimer = source.claimer();
+        this.retries = source.retries();
+        this.itemLeases = source.leases();
+        this.failures = handling.failures();
+        this.lastCalls = handling.lastCalls();
+        this.lease = lease;
+        this.untriedProbedAt = now - UNTRIED_INTERVAL;
+    }
+
+    /** Returns whether failed items still wait, and point to one target rather than to some instances' own. */
+    boolean isStarved(long now) {
+        return !itemClaimer.withWaitingItems(failures.undecidedInstances(now)).isEmpty()
+                && (!lastCalls.servesSeveral() || lastCalls.haveManyBegunToFail() || failsNearlyEverywhere());
+    }
+
+    /** Returns whether three quarters of the instances are failing according to the store. */
+    private boolean failsNearlyEverywhere() {
+        int failing = itemClaimer.failing().size();
+        int most = failing * 4 / 3;
+        return failing >= MIN_SHARING && itemClaimer.countActive(most + 1) <= most;
+    }
+
+    /** Returns whether the next probe is a first attempt rather than a retry. */
+    boolean precedesRetry() {
+        return probes < PROBES_PER_RETRY;
+    }
+
+    void retried() {
+        probes = 0;
+    }
+
+    void succeeded() {
+        focus = null;
+    }
+
+    /** Claims one first attempt, from the instance in focus or else with {@code inTurn}. */
+    List<Item> claimProbe(Bulkhead bulkhead, Supplier<List<Item>> inTurn) {
+        probes = Math.min(probes + 1, PROBES_PER_RETRY);
+        probedFocus = !probedFocus;
+        if (focus != null && probedFocus && bulkhead.admits(focus)) {
+            List<Item> items = itemClaimer.claim(focus.tenant(), focus.id(), 1, lease, retries::firstAttempts);
+            if (!items.isEmpty()) {
+                return items;
+            }
+            focus = itemLeases.isEmpty() ? null : focus;
+        }
+        List<Item> items = inTurn.get();
+        focus = focus == null && !items.isEmpty() ? ((ClaimedItem) items.get(0)).line() : focus;
+        return items;
+    }
+
+    /** Claims one first attempt of an instance that the outage may spare. */
+    List<Item> claimUnaffected(Bulkhead bulkhead, long now) {
+        boolean probesUntried = untriedIn(now) <= 0;
+        List<Item> items = itemClaimer.claimOutOfTurn(
+                line -> bulkhead.admits(line)
+                        && (failures.mayBeUnaffected(line) || (probesUntried && lastCalls.failures(line) == 0)),
+                1,
+                lease,
+                retries::firstAttempts);
+        for (Item item : items) {
+            Line line = ((ClaimedItem) item).line();
+            untriedProbedAt = failures.mayBeUnaffected(line) ? untriedProbedAt : now;
+            failures.tried(line);
+        }
+        return items;
+    }
+
+    /** Returns the nanoseconds until any instance that has not failed may get a call. */
+    long untriedIn(long now) {
+        return untriedProbedAt + UNTRIED_INTERVAL - now;
+    }
+}
