@@ -119,6 +119,11 @@ final class Endpoints implements AutoCloseable {
         return Outcome.applied();
     }
 
+    /** Lets a call take some time. */
+    void work(Duration time) {
+        world.sleep(time.toNanos());
+    }
+
     Outcome hang(Queue.Item item) throws Exception {
         world.sleep(SECOND.multipliedBy(5).toNanos());
         throw new SocketTimeoutException("timed out");

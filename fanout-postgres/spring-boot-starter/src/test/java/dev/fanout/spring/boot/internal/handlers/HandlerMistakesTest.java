@@ -80,6 +80,7 @@ class HandlerMistakesTest {
                 arguments(WrongHandle.class, "TransactionalProjection<java.sql.Connection>"),
                 arguments(Gated.class, "remove selfGated"),
                 arguments(RetriesWithoutStream.class, "retrySchedule belongs to the queue's declaration"),
+                arguments(BackOffWithoutStream.class, "backOffByInstance belongs to the queue's declaration"),
                 arguments(BadDelay.class, "correct the attribute delay"),
                 arguments(Unresolved.class, "placeholder 'threads'"),
                 arguments(TypedFilter.class, "methods select the event types"),
@@ -359,6 +360,12 @@ class HandlerMistakesTest {
 
     @FanoutConsumer(queue = "mail", retrySchedule = "5m")
     static class RetriesWithoutStream {
+        @OnEvent("a")
+        void on() {}
+    }
+
+    @FanoutConsumer(queue = "mail", backOffByInstance = true)
+    static class BackOffWithoutStream {
         @OnEvent("a")
         void on() {}
     }
