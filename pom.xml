@@ -834,8 +834,6 @@
                     each as package.Annotation#element() until the baseline has it.
                   -->
                   <exclude>dev.fanout.spring.boot.FanoutConsumer#backOffByInstance()</exclude>
-                  <exclude>dev.fanout.spring.boot.FanoutHandler#fromHistory()</exclude>
-                  <exclude>dev.fanout.spring.boot.FanoutProjection#fromHistory()</exclude>
                 </excludes>
                 <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
                 <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
