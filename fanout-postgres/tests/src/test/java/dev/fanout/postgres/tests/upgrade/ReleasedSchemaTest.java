@@ -45,7 +45,8 @@ class ReleasedSchemaTest {
         "orders, 39",
         "payments, 40",
         "support, 42",
-        "pricing, 45"
+        "pricing, 45",
+        "rentals, 50"
     })
     void views_functions_and_migrations_are_unchanged_after_an_upgrade_and_in_a_new_database(
             String dump, int version, PostgresServer server) throws Exception {
