@@ -111,6 +111,13 @@ class ReleasedInterfaceTest {
         run(0, "queue depths", "");
         run(0, "queue dead", "hooks billing --tenant acme --payloads");
         run(0, "queue requeue", "hooks billing --tenant acme");
+        eventually(() -> !queue.release(queue.claim(1, Duration.ofMinutes(1)), Duration.ofHours(1))
+                .done()
+                .isEmpty());
+        run(0, "queue failing", "hooks");
+        for (String command : List.of("queue pause", "queue resume", "queue retry")) {
+            run(0, command, "hooks billing --tenant acme");
+        }
         run(0, "detach", "hooks --yes");
     }
 
