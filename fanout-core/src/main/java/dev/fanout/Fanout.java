@@ -147,6 +147,10 @@ public final class Fanout<T> implements AutoCloseable {
      * Starts the relay and event delivery on this node. They run until the engine is {@linkplain #stop stopped} or
      * closed. Does nothing if the engine is already started.
      *
+     * <p>If the calling thread also {@linkplain FanoutBuilder#build() built} the engine, handlers get the
+     * {@link InheritableThreadLocal} values that it has now. Any other caller passes on none of its values, and
+     * handlers keep those of the thread that built the engine.
+     *
      * @throws ClosedException if the engine is closed
      */
     public void start() {

@@ -254,6 +254,11 @@ public final class FanoutBuilder<T> {
      * unavailable, this method returns anyway, and those steps run in the background when it becomes available. Waits
      * up to 10 seconds for an unreachable database and up to 30 seconds for a slow one.
      *
+     * <p>The engine's threads, and so its handlers, get the {@link InheritableThreadLocal} values that the calling
+     * thread has now, unless that thread later calls {@link Fanout#start()} with others. Do not call this method in a
+     * request, whose user or tenant every handler would then see. A {@link DeliveryContext} sets such values for each
+     * delivery.
+     *
      * @return the engine, which can append but is not yet started
      * @throws StartRefusedException if the declarations conflict with each other or with the stored ones
      */
