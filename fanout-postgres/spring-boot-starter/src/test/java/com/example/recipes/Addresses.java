@@ -3,11 +3,11 @@ package com.example.recipes;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import dev.fanout.Append;
 import dev.fanout.Event;
-import dev.fanout.spring.boot.EventAppender;
+import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutSubscriber;
 import java.time.Duration;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
@@ -15,11 +15,14 @@ import org.springframework.transaction.annotation.Transactional;
 // snippet: recipe-cache
 @Service
 class Addresses {
+    @FanoutEvent(type = "order.readdressed", entity = "order", id = "id")
+    record Changed(String id) {}
+
     private final JdbcTemplate jdbc;
-    private final EventAppender events;
+    private final ApplicationEventPublisher events;
     private volatile Cache<String, String> cache = emptyCache();
 
-    Addresses(JdbcTemplate jdbc, EventAppender events) {
+    Addresses(JdbcTemplate jdbc, ApplicationEventPublisher events) {
         this.jdbc = jdbc;
         this.events = events;
     }
@@ -35,7 +38,7 @@ class Addresses {
                 "insert into shipping values (?, ?) on conflict (order_id) do update set address = excluded.address",
                 orderId,
                 address);
-        events.append(Append.to("order", orderId).event("order.readdressed", null));
+        events.publishEvent(new Changed(orderId));
     }
 
     @FanoutSubscriber(stream = "orders", types = "order.readdressed", onGap = "clear")

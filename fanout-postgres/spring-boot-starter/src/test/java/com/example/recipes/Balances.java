@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package com.example.recipes;
 
-import dev.fanout.spring.boot.FanoutProjection;
-import dev.fanout.spring.boot.OnEvent;
+import dev.fanout.spring.boot.FanoutHandler;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.stereotype.Component;
+import org.springframework.transaction.annotation.Transactional;
 
 // snippet: recipe-balances
-@FanoutProjection(name = "balances", stream = "orders", transactional = true)
+@Component
 class Balances {
     private final JdbcTemplate jdbc;
 
@@ -14,7 +15,8 @@ class Balances {
         this.jdbc = jdbc;
     }
 
-    @OnEvent("order.paid")
+    @FanoutHandler("balances")
+    @Transactional
     void add(PaymentInbox.Payment payment) {
         jdbc.update("""
                 insert into balance values (?, ?)

@@ -3,6 +3,8 @@ package com.example.recipes;
 
 import dev.fanout.Append;
 import dev.fanout.spring.boot.EventAppender;
+import dev.fanout.spring.boot.FanoutEvent;
+import dev.fanout.spring.boot.FanoutHandler;
 import java.time.Duration;
 import java.time.Instant;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -12,6 +14,9 @@ import org.springframework.transaction.annotation.Transactional;
 // snippet: recipe-expire-checkout
 @Service
 class Checkout {
+    @FanoutEvent(type = "order.expired", entity = "order", id = "id")
+    record Expired(String id) {}
+
     private final JdbcTemplate jdbc;
     private final EventAppender events;
 
@@ -24,7 +29,7 @@ class Checkout {
     public void reserve(String id) {
         jdbc.update("insert into reservation values (?)", id);
         Instant deadline = Instant.now().plus(Duration.ofMinutes(30));
-        events.schedule("expire/" + id, deadline, Append.to("order", id).event("order.expired", null));
+        events.schedule("expire/" + id, deadline, Append.to("order", id).event("order.expired", new Expired(id)));
     }
 
     @Transactional
@@ -32,7 +37,13 @@ class Checkout {
         if (!events.cancel("expire/" + id)) {
             throw new IllegalStateException("order " + id + " is not waiting for payment");
         }
-        events.append(Append.to("order", id).event("order.confirmed", null));
+        // Save the payment here.
+    }
+
+    @FanoutHandler("reservations")
+    @Transactional
+    void release(Expired order) {
+        jdbc.update("delete from reservation where order_id = ?", order.id());
     }
 }
 // end

@@ -2,11 +2,11 @@
 package com.example.recipes;
 
 import dev.fanout.Event;
-import dev.fanout.spring.boot.FanoutConsumer;
-import dev.fanout.spring.boot.OnEvent;
+import dev.fanout.spring.boot.FanoutHandler;
+import org.springframework.stereotype.Component;
 
 // snippet: recipe-email
-@FanoutConsumer(queue = "emails", stream = "orders", concurrency = "4")
+@Component
 class Confirmations {
     interface Mailer {
         void send(String idempotencyKey, String to, String text);
@@ -18,7 +18,7 @@ class Confirmations {
         this.mailer = mailer;
     }
 
-    @OnEvent("order.placed")
+    @FanoutHandler("emails")
     void confirm(Orders.Placed order, Event event) {
         mailer.send("confirmation-" + event.id(), order.email(), "We received order " + order.id());
     }

@@ -1,26 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package com.example.recipes;
 
-import dev.fanout.Append;
-import dev.fanout.spring.boot.EventAppender;
+import dev.fanout.spring.boot.FanoutEvent;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
 
-// snippet: recipe-orders
+/** Publishes the event of the tutorial's first chapter, which the recipes handle. */
 @Service
 class Orders {
-    record Placed(String id, String email) {}
+    @FanoutEvent(type = "order.placed", entity = "order", id = "id")
+    record Placed(String id, String email, String item, int cents) {}
 
-    private final EventAppender events;
+    private final ApplicationEventPublisher events;
 
-    Orders(EventAppender events) {
+    Orders(ApplicationEventPublisher events) {
         this.events = events;
     }
 
     @Transactional
     public void place(String id, String email) {
-        // Save the order here.
-        events.append(Append.to("order", id).event("order.placed", new Placed(id, email)));
+        events.publishEvent(new Placed(id, email, "teapot", 2500));
     }
 }
-// end

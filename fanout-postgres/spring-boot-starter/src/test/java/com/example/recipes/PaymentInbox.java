@@ -3,12 +3,14 @@ package com.example.recipes;
 
 import dev.fanout.Append;
 import dev.fanout.spring.boot.EventAppender;
+import dev.fanout.spring.boot.FanoutEvent;
 import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
 
 // snippet: recipe-inbox
 @Service
 class PaymentInbox {
+    @FanoutEvent(type = "order.paid", entity = "order", id = "orderId")
     record Payment(String orderId, long cents) {}
 
     private final EventAppender events;

@@ -4,17 +4,17 @@ package com.example.recipes;
 import dev.fanout.Event;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
-import dev.fanout.spring.boot.FanoutProjection;
-import dev.fanout.spring.boot.OnEvent;
+import dev.fanout.spring.boot.FanoutHandler;
 import java.io.IOException;
 import java.time.Duration;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.http.MediaType;
 import org.springframework.http.client.JdkClientHttpRequestFactory;
+import org.springframework.stereotype.Component;
 import org.springframework.web.client.RestClient;
 
 // snippet: recipe-partner
-@FanoutProjection(name = "warehouse", stream = "orders", rate = "20/s", concurrency = "8")
+@Component
 class Warehouse {
     private final RestClient partner;
 
@@ -24,7 +24,7 @@ class Warehouse {
         partner = RestClient.builder().baseUrl(url).requestFactory(requests).build();
     }
 
-    @OnEvent("order.placed")
+    @FanoutHandler("warehouse")
     Outcome ship(Orders.Placed order, Event event) throws IOException {
         int status = partner.post()
                 .uri("/shipments")
