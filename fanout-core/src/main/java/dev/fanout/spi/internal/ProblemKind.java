@@ -153,7 +153,8 @@ public enum ProblemKind {
     BACKFILL_WAITING(Rule.RUNTIME_WARNING, """
             A `fromHistory()` child receives nothing yet, or a stream does not yet get the events that it
             [includes](../recipes/add-a-read-model.md#during-the-deploy).
-            Remedy: Finish the rollout, so that no node of release 0.9 or earlier is left. Let running rebuilds end."""),
+            Remedy: Finish the [upgrade of fanout](upgrading.md#while-earlier-releases-run) on every node.
+            Let running rebuilds end."""),
     REBUILD_FAILING(Rule.VARIES, """
             A rebuild fails and retries. It is an error if the reset or backfill is stuck.
             Remedy: Fix the cause, give up the event that it names, or run `fanout rebuild --cancel CHILD`. A
