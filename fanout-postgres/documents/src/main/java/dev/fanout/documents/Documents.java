@@ -143,6 +143,8 @@ public final class Documents {
      * Loads the documents with a query. The role needs the TEMPORARY privilege, with which fanout finds the tables and
      * columns that the query reads.
      *
+     * <p>The query may have a byte order mark, and comments after its last semicolon. So may a lookup.
+     *
      * @param query a SELECT without parameters, with the columns of a {@linkplain #view view}
      * @return the definition
      * @throws IllegalArgumentException if there already is a view, query or loader
