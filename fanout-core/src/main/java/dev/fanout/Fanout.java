@@ -629,6 +629,16 @@ public final class Fanout<T> implements AutoCloseable {
      * declare or run anything. Other processes drop their cached events within seconds; a delivery that is already
      * running is followed by the tombstone. Repeating the call is harmless, and a later append recreates the entity.
      *
+     * <p>If fanout cannot know whether a child has received the entity, it sends the tombstones as a precaution, unless
+     * the event types of the child's current and earlier filters rule the entity out. This can happen after a late
+     * attachment, a takeover, a discard, or pruning by a history window. A child that was attached again with another
+     * filter receives the tombstones of all older entities. It can decline a precautionary one with
+     * {@link Outcome#unknown}, and fanout drops it with a warning. So can a child whose filter names no types, or no
+     * longer names the entity's.
+     *
+     * <p>The last failures of children, rebuilds and lagging instances name no entity. fanout overwrites them, related
+     * or not, for {@link Settings#handlerTimeout()}, or a child's longer timeout, plus five minutes after an erasure.
+     *
      * @param entity the entity; its tenant, type and id remain stored
      * @return true if the entity is now erased, false if it does not exist
      * @throws IllegalStateException if a node runs a release that would drop the tombstones; nothing is erased

@@ -57,6 +57,18 @@ public interface Rebuilds<T> {
      * <p>A history window or forced pruning can remove events between this method's check of the history and the
      * backfill. No problem reports that, so check {@link Status#historyFrom()} after the rebuild.
      *
+     * <p>To tell poison events from an outage, a rebuild reads about 16,000 events ahead for a success. With one, it
+     * parks an entity after two attempts, within a second. Without one, it parks an event only if its exception is not
+     * transient, and the child could not apply any of the failing events before the rebuild either. Otherwise it parks
+     * up to eight entities after {@link Settings#undecidedFor()} (one in a new generation), and treats more as an
+     * outage. The status then shows {@code rebuild_failing}, and {@link Rebuild#cause()} has the failure.
+     *
+     * <p>If an event is failing when the rebuild starts, the child may already have applied later events of other
+     * entities. Those are ahead of its cursor, so it receives them again from the log, after the history. In a
+     * blue/green rebuild, that happens only after the switch. The rebuild is {@code DONE} once those events are applied
+     * or parked. If the event still fails and they make no progress for {@link Settings#handlerTimeout()}, for example
+     * because a new filter rejects them, the rebuild logs a warning and ends.
+     *
      * @param child the child's name
      * @param options the options; none for a rebuild in place
      * @return the rebuild

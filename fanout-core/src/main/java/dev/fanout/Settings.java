@@ -298,6 +298,15 @@ public final class Settings implements Cloneable {
 
     /**
      * {@return the delay before the first retry} It doubles with each failure, with jitter. The default is 1 second.
+     *
+     * <p>While healthy events wait, retries that fail again get at most a quarter of the handler's time, and of a
+     * partition's rate permits. First attempts that time out do occupy threads, so give your client a short timeout. If
+     * a batch or a transaction fails as a whole, the engine delivers single events for a while to find the failing one.
+     *
+     * <p>If nothing succeeds, a partition with default settings makes about 370 calls in the first minute, 60 in the
+     * second, 30 in the fifth, and finally 12 a minute, whatever the backlog. With one call at a time, the first minute
+     * has up to 480, because the backoff restarts when the engine begins to try later events. Once a retry succeeds,
+     * the others follow without waiting for their turn.
      */
     public Duration retryBackoff() {
         return retryBackoff;
@@ -375,6 +384,21 @@ public final class Settings implements Cloneable {
      * {@return how long one call of a projection or filter function may take before it is interrupted and counts as
      * failed} The default is 1 minute. A call has one event, unless the projection overrides the batch method. The
      * engine then sizes batches so that a call takes about a second.
+     *
+     * <p>The result depends on what the call does after the interrupt:
+     *
+     * <ul>
+     *   <li>If it throws or returns a failure, it has timed out. A batch that reports the interrupted event as failed
+     *       keeps its earlier events.
+     *   <li>If it returns normally, but has caught the interrupt or read its flag, it has timed out, even if it
+     *       finished its work. The same holds if the interrupt closed a channel, or made
+     *       {@code ExecutorService.close()} cancel its tasks.
+     *   <li>If it finishes without noticing the interrupt, because it was in a socket read, a statement, a lock, a
+     *       parallel stream or {@code CompletableFuture.join()}, it is acknowledged once.
+     * </ul>
+     *
+     * <p>A single statement on the delivery's own connection must end within the timeout, or within a shorter
+     * {@code socketTimeout}. Otherwise the call loses that connection, and is repeated.
      */
     public Duration handlerTimeout() {
         return handlerTimeout;

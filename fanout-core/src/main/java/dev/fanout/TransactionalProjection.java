@@ -14,6 +14,22 @@ import java.util.Objects;
  * 100 ms. If any event is not acknowledged, the transaction is rolled back and its events are delivered again. So it is if
  * the transaction is in a lock conflict. {@link ChildSpec#transactionPerEvent()} turns sharing off.
  *
+ * <p>On PostgreSQL, these rules apply to failures:
+ *
+ * <ul>
+ *   <li>A transaction that cannot commit counts as a failure of its events. Causes include a deferred constraint, a
+ *       swallowed {@code SQLException}, and a switch to read-only. If an empty transaction also fails, the engine parks
+ *       nothing.
+ *   <li>Running {@code COMMIT} or {@code ROLLBACK} as SQL fails the event. Anything committed that way stays, and is
+ *       applied again.
+ *   <li>A call may work outside SQL, for example on an HTTP request, for all of {@link Settings#handlerTimeout()}. It
+ *       keeps its connection and its row locks meanwhile.
+ *   <li>A node that is paused, or whose heartbeat fails, loses its idle transaction after half a
+ *       {@linkplain Settings#leaseLength() lease}. This also applies to an audit's repair, and overrides the server's
+ *       {@code idle_in_transaction_session_timeout}.
+ *   <li>A call that ignores its interrupt loses its transaction about a lease after its timeout.
+ * </ul>
+ *
  * @param <T> the store's transaction handle, {@code java.sql.Connection} for PostgreSQL
  */
 @FunctionalInterface

@@ -29,6 +29,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each method uses connections of its own. A refresh is stored when its method returns, needs the runner role, and runs
  * in the background on any node that declares the documents.
+ *
+ * <p>The refresher tries a slow document separately. Ordinary changes continue meanwhile, but other refreshes wait. The
+ * document fails if it exceeds one minute, {@code statement_timeout}, {@code temp_file_limit} or the server's memory. A
+ * {@code handlerTimeout} above one minute raises the first limit, and a shorter one does not apply to SQL. A lock wait
+ * fails no document. These limits also apply to a loader's statements on {@code tx}. {@code handlerTimeout} interrupts
+ * the loader's Java code, so give its other calls a shorter timeout of their own.
+ *
+ * <p>PostgreSQL compares and appends documents itself. A changed document passes through the JVM, which is slower, if
+ * it has over 50 kB, comes from a loader or has an upcaster, or if an interceptor observes appends, as Micrometer's
+ * does.
  */
 public final class DocumentStream {
 
@@ -186,6 +196,12 @@ public final class DocumentStream {
 
     /**
      * Loads the documents again whose row meets a condition.
+     *
+     * <p>The condition runs during the call, read-only and with the caller's privileges. If those do not suffice, the
+     * SQL function {@code refresh_documents} warns and refreshes all documents. The condition can be stored unchecked
+     * if the caller lacks {@code TEMPORARY}, if neither its role nor the node's covers the other, or if no node has run
+     * the query yet. A node then runs it if the caller has the node's privileges, and otherwise refreshes all
+     * documents.
      *
      * @param condition SQL over the columns of the view or query, such as {@code id < 1000}. It runs as written, so never
      *     build it from untrusted input
