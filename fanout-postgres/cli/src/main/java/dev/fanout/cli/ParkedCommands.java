@@ -278,7 +278,7 @@ final class ParkedCommands {
         }
     }
 
-    @Command(name = "requeue", description = "Deliver parked events again.")
+    @Command(name = "requeue", description = "Deliver the events that are parked now again.")
     static final class Requeue implements Action {
         @Mixin
         ParkedSelection selection = new ParkedSelection();
@@ -292,7 +292,13 @@ final class ParkedCommands {
 
     @Command(
             name = "discard",
-            description = "Drop parked events, or one failing event. Later events are delivered normally.")
+            description = "Drop parked events, or one failing event. Later events are delivered normally.",
+            footer = {
+                "%nDrops exactly the events that its question counted. If they have changed, it drops nothing and exits"
+                        + " with code 4. Pause a child that keeps changing them.",
+                "%nWith --event-version, it says why and exits with code 4 if the event was not given up. If the event's"
+                        + " call hangs, the JSON has 'pending': restart the process that runs the child."
+            })
     static final class Discard implements Action {
         @Mixin
         ParkedSelection selection = new ParkedSelection();

@@ -18,7 +18,16 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Shows how far an entity's events have been delivered. */
-@Command(name = "trace", description = "Show an entity's events, and the version that each child has applied.")
+@Command(
+        name = "trace",
+        description = "Show an entity's events, and the version that each child has applied.",
+        footer = {
+            "%nA child is 'caught up' if the entity's later events are of types that it does not take. The command"
+                    + " cannot tell that once the child has lost events in that partition, or you have discarded some"
+                    + " there without --event-version.",
+            "%n'discarded' means that you gave up the latest event with that option. In JSON, 'state' stays 'excluded'"
+                    + " for both: read 'caughtUp' and 'discardedVersions'."
+        })
 final class TraceCommand implements Action {
 
     @Parameters(index = "0", paramLabel = "TYPE", description = "The entity's type.")
