@@ -587,6 +587,21 @@ public final class Fanout<T> implements AutoCloseable {
      * <p>Does nothing if the stream already has this number of partitions. From the first repartition on, the stored
      * number overrides the declared one.
      *
+     * <p>These limits apply:
+     *
+     * <ul>
+     *   <li>A process that has not read the new number keeps appending correctly, but the relay then computes its
+     *       partitions in SQL, which is slower.
+     *   <li>Old partitions end when retention first removes a record of newer ones. No new child or queue instance then
+     *       receives their remaining records, whose entities may have changed since.
+     *   <li>A queue instance that stalls before its queue has moved holds up the whole queue. Consume its items, raise
+     *       its depth limit or remove it.
+     *   <li>Once a queue has moved, a new instance cannot start before the repartition. {@code fromBeginning()} is
+     *       refused until the old records have outlived the stream's retention, so use {@code since(..)} with the time
+     *       that the error names.
+     *   <li>A stream can use 4,096 partition numbers in total.
+     * </ul>
+     *
      * @param stream the stream's name; this process need not declare it
      * @param partitions 1 to 1024
      * @return a handle that reports and awaits the children's progress

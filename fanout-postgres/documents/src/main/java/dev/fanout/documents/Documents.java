@@ -64,6 +64,49 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A document is an entity whose type is the definition's name. Each event has the type {@code <name>.saved} and the
  * whole document as its payload, or is a tombstone of type {@code <name>.deleted}.
+ *
+ * <h2>What fanout can derive</h2>
+ *
+ * <p>These rules concern only the id and the conditions that tie a table to it, not other filters or the document's
+ * fields.
+ *
+ * <ul>
+ *   <li>Ids: fanout derives columns, constants and expressions, such as {@code 'p-' || id}, and parts from several
+ *       tables if one joined table holds them all. It derives no other combination of tables, because deleting both
+ *       rows would lose the id.
+ *   <li>Comparisons: it derives {@code =}, {@code <}, {@code BETWEEN}, {@code = ANY}, containment and overlap, and
+ *       {@code OR} if every branch ties the table. It does not derive {@code <>}, {@code LIKE}, {@code IS NOT DISTINCT
+ *       FROM}, or {@code COALESCE} with a constant.
+ *   <li>Expressions: it derives common string functions, integer arithmetic, {@code jsonb} fields, {@code unnest}, and
+ *       casts between text and integers or {@code uuid}. It does not derive your own functions, which could fail on
+ *       rows that the query excludes, or casts that depend on the time zone.
+ *   <li>Subqueries: it derives correlated and lateral ones, also with {@code LIMIT}; {@code IN}, {@code EXISTS} and
+ *       {@code NOT EXISTS}; and {@code GROUP BY}, {@code DISTINCT ON} and windows that are joined on their keys. It
+ *       does not derive an uncorrelated {@code LIMIT} or total, {@code NOT IN} on a nullable column, recursion or
+ *       {@code ROLLUP}.
+ * </ul>
+ *
+ * <p>A lookup guards a cast such as {@code ref::int} with {@code CASE} so that it cannot fail, and therefore needs the
+ * suggested index, not one on the plain cast. A trigger records whole columns, so move a key out of a large
+ * {@code jsonb} value into a generated column.
+ *
+ * <h2>Migrations</h2>
+ *
+ * <ul>
+ *   <li>One refresh follows a migration that replaces a column that is read, changes its type, collation or expression,
+ *       or renames an enum label or a composite's attribute.
+ *   <li>One refresh also follows a migration that replaces a table, view or function, also a nested one or with the
+ *       same text, refreshes a materialized view, or truncates an unwatched table.
+ *   <li>A migration may make the query read another column or table, recreate a watched table, or rename or move it
+ *       behind a view. With {@link #installTriggers()}, a node then updates the triggers and refreshes once. Otherwise
+ *       the status shows {@code document_trigger} until you run {@code triggerSql}.
+ *   <li>If a migration renames, moves or drops something that the definition names, or revokes a privilege, the status
+ *       shows {@code document_definition} until that is corrected. At most one refresh follows.
+ *   <li>No refresh follows an index, a comment, a default, {@code NOT NULL}, a grant, a new owner, an unused column, a
+ *       new enum label, an empty partition or {@code ANALYZE}.
+ *   <li>{@code VACUUM FULL} causes a refresh only on a partition or an unwatched table, where it looks like
+ *       {@code TRUNCATE}, and once after a column that is read was added with a default.
+ * </ul>
  */
 public final class Documents {
 

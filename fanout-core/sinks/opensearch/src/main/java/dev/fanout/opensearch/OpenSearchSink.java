@@ -43,6 +43,45 @@ import org.opensearch.client.opensearch.OpenSearchClient;
  * {@link AuditedStore}, so {@link ChildSpec#audit()} compares and repairs its documents. It is
  * thread-safe and never closes the client. {@link Builder#id}, {@link Builder#routing} and {@link Builder#existingIndex}
  * fit it to an existing system.
+ *
+ * <p>A read first waits for the shards of an index that is less than 30 seconds old, up to the request timeout.
+ *
+ * <h2>Other writers and index features</h2>
+ *
+ * <ul>
+ *   <li>After {@code _update_by_query}, {@code _reindex}, a manual write or delete, or a change of {@code gc_deletes},
+ *       the entity's next event takes effect. Until then, {@code verify} reports a document whose content has changed.
+ *       After two or more rewrites by other writers, each event of that entity takes three requests, until a rebuild.
+ *   <li>An ingest pipeline is supported, and the sink reads each write back. Tombstones skip the default pipeline. A
+ *       pipeline that drops a document, or changes its id, routing or {@code fanout} fields, parks the entity.
+ *   <li>A filtered or disabled {@code _source} is supported. With it or a pipeline, {@code verify} also reports a
+ *       harmless rewrite as {@code STALE}.
+ *   <li>{@code build()} refuses required routing without {@link Builder#routing}, {@code "enabled": false} and data
+ *       streams. If an index template causes one of them, the child waits.
+ *   <li>After a rollover, or while the search alias has several indexes or lacks its filter, the child waits until you
+ *       undo the change.
+ * </ul>
+ *
+ * <h2>Findings of an audit</h2>
+ *
+ * <ul>
+ *   <li>A document that was edited, with any version, or whose {@code fanout} fields were changed, is
+ *       {@code DIFFERENT}. A rewrite with the same content is no finding.
+ *   <li>A foreign document, a lost delete, or a second copy under another id or routing is {@code EXCESS}. In an
+ *       existing index, only documents with the sink's name are listed. Documents without a sink's name cause
+ *       {@code audit_partial}, and shadow mode checks them.
+ *   <li>If an entity's id holds the document of another entity or sink, the entity is {@code MISSING}, or no finding
+ *       while it is parked. A repair leaves the document.
+ *   <li>With an ingest pipeline, or a filtered or disabled {@code _source}, the audit compares the stamp's checksum,
+ *       and without a pipeline also the stored fields. Any later write is {@code DIFFERENT}, unless it keeps both
+ *       {@code _version} and the stamp, so the status warns with {@code audit_partial}.
+ *   <li>Elasticsearch's synthetic {@code _source} is audited like an ingest pipeline. Shadow mode reports the values
+ *       that the index has normalized.
+ *   <li>Elasticsearch keeps vectors outside {@code _source} by default from 9.2, so audits and drills read them from
+ *       the vector index. An audit allows for rounding: a relative error of {@code 5e-7} for {@code float}, and 0.8%
+ *       for {@code bfloat16} and sparse vectors. {@code verify} reports any rewrite as {@code STALE}. If such vectors
+ *       are in {@code nested} objects, each read of an audit or drill refreshes its shards, also in shadow mode.
+ * </ul>
  */
 public final class OpenSearchSink implements Projection, Inspectable<Projection>, Inventory, AuditedStore {
 
@@ -520,6 +559,19 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
          * <p>An event replaces or deletes the document that has its entity's id. Verification and a rebuild in place touch
          * only documents that this sink has written. A delete leaves no tombstone document: its version goes to the index
          * {@code fanout.<name>.deleted}, which the sink creates. Blue/green rebuilds and drills are refused.
+         *
+         * <p>These rules also apply:
+         *
+         * <ul>
+         *   <li>The sink writes its name into each document's {@code fanout.sink}. It changes no alias, and no setting
+         *       unless {@code index.query.default_field} is {@code ["fanout.managed"]}.
+         *   <li>A late write that overlaps a delete removes its document again. If its node dies first, {@code verify}
+         *       reports {@code STALE}.
+         *   <li>A rebuild in place removes the sink's documents by query, and then writes them again.
+         *   <li>If you move the alias to another index, the status shows {@code store_emptied}.
+         *   <li>The child waits if the index is missing, is a data stream or has {@code translog.durability: async}, or
+         *       if the alias has several indexes, a filter or routing.
+         * </ul>
          *
          * @param indexOrAlias an index, or an alias of one index without a filter or routing
          * @return this builder

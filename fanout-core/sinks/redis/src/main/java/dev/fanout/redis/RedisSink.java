@@ -42,6 +42,22 @@ import redis.clients.jedis.exceptions.JedisDataException;
  * from the server or the client is an outage and parks nothing.
  *
  * <p>The sink is thread-safe. It does not close the client.
+ *
+ * <h2>Findings of an audit</h2>
+ *
+ * <ul>
+ *   <li>A deleted or evicted key is {@code MISSING}. A value whose {@link Builder#ttl} has ended is no finding, and a
+ *       repaired value gets a new one.
+ *   <li>One of the sink's hashes is {@code EXCESS} if it has a {@code value} that it should not have. Other keys are
+ *       not listed.
+ *   <li>A string at the key of an earlier {@link Builder#key} function is {@code EXCESS}, unless another program has
+ *       overwritten it.
+ *   <li>The audit cannot see a string that another program creates among your own keys, and warns with
+ *       {@code audit_partial}. With {@code ownsKeys("product:", key -> EntityRef.of("product", key.substring(8)))} that
+ *       string is {@code EXCESS}, unless it should exist.
+ *   <li>If an entity's key has another type, or belongs to another entity, the entity is {@code MISSING}, or no finding
+ *       while it is parked. A repair leaves the key.
+ * </ul>
  */
 public final class RedisSink implements Projection, Inventory, AuditedStore {
 
