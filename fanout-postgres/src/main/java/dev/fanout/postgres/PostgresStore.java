@@ -122,6 +122,27 @@ import org.jspecify.annotations.Nullable;
  * store does not change the application's {@code search_path}, Flyway configuration or tables.
  *
  * <p>The store opens no connection before {@link #open}.
+ *
+ * <h2>Driver and server settings</h2>
+ *
+ * <ul>
+ *   <li>{@code build()} refuses {@code readOnly=true}, {@code default_transaction_read_only=on} and
+ *       {@code array_nulls=off}.
+ *   <li>With {@code standard_conforming_strings=off}, {@code build()} refuses the first installation. An installed
+ *       schema works.
+ *   <li>{@code preferQueryMode=simple}, {@code stringtype=unspecified} and a wrapper without {@code unwrap} work, with
+ *       one more round trip per engine transaction.
+ *   <li>{@code autosave}, {@code cleanupSavepoints}, {@code defaultRowFetchSize} and {@code prepareThreshold=-1} work.
+ *       {@code autosave} above READ COMMITTED needs connections that support {@code unwrap}.
+ *   <li>Keep {@code maxResultBuffer} above your largest event.
+ *   <li>With {@code track_counts=off}, every transactional delivery waits for the disk.
+ *   <li>{@code statement_timeout} and {@code lock_timeout} also apply to fanout, which is tested with 60 seconds. An
+ *       upgrade sets its own.
+ *   <li>{@code search_path} may have any value that leaves {@code pg_catalog} first, as the default does. fanout
+ *       qualifies its tables and functions, but not operators and types.
+ *   <li>Use the encoding UTF8. LATIN1, LATIN5, WIN1252 and SQL_ASCII work, but appending a character that the encoding
+ *       lacks fails with SQLState 22P05. Installation refuses encodings without U+00B7, such as LATIN2.
+ * </ul>
  */
 public final class PostgresStore implements Store<Connection> {
 

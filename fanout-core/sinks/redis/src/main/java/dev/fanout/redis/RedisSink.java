@@ -58,6 +58,16 @@ import redis.clients.jedis.exceptions.JedisDataException;
  *   <li>If an entity's key has another type, or belongs to another entity, the entity is {@code MISSING}, or no finding
  *       while it is parked. A repair leaves the key.
  * </ul>
+ *
+ * <h2>Limits in a cluster</h2>
+ *
+ * <ul>
+ *   <li>Jedis 6 may not know a master that was just added. Give its cluster client a {@code topologyRefreshPeriod}.
+ *   <li>A shard that owns no range of 128 adjacent slots may have no marker, by which the sink detects lost data.
+ *   <li>Do not reshard during a rebuild's reset or a verification: {@code SCAN} can miss keys that move. After
+ *       resharding or a restart of Redis, the running pass of an audit can miss excess keys, and the next one finds
+ *       them.
+ * </ul>
  */
 public final class RedisSink implements Projection, Inventory, AuditedStore {
 
