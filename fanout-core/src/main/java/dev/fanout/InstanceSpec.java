@@ -161,7 +161,8 @@ public record InstanceSpec(
      * Limits the number of waiting items. At the limit the instance is marked as saturated and receives nothing. Once
      * half of its items are consumed, it catches up from the stream in order. By default there is no limit.
      *
-     * <p>Items that are dead or wait for a retry do not count, nor do their entities' later items.
+     * <p>Dead items do not count, nor do up to 10,000 items that wait for a retry, or behind one. While no other item
+     * succeeds, only 100 more become exempt, so an outage still saturates the instance.
      *
      * <p>The stream's partitions enqueue concurrently, so a burst can take the depth up to twice the limit.
      *

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * Distributes a stream's events to many instances (subscribers), each with its own queue of items.
  *
  * <p>An event is enqueued for every matching instance exactly once, in the transaction that moves the queue's cursor.
- * The events of one entity are enqueued in version order. A slow instance does not affect the others. The items of a
- * detached queue can still be claimed and settled.
+ * The events of one entity are enqueued in version order. A slow instance does not delay the enqueueing for the others,
+ * but its calls occupy threads that a {@linkplain ConsumerSpec consumer} shares among them. The items of a detached queue can still be claimed and settled.
  *
  * <p>Each method that takes a tenant has an overload for the {@linkplain EntityRef#DEFAULT_TENANT default tenant}.
  *
