@@ -38,9 +38,30 @@ final class Formats {
     /** Returns the values of the template {@code time}. */
     static Model time(Instant at) {
         Duration age = Duration.between(at, Instant.now());
+        return time(at, age.toSeconds() < 1 ? "just now" : duration(age) + " ago");
+    }
+
+    /** Returns the values of the template {@code time} for something that is scheduled. */
+    static Model due(Instant at) {
+        return time(at, dueIn(Duration.between(Instant.now(), at)));
+    }
+
+    private static Model time(Instant at, String relative) {
         return new Model()
                 .with("iso", at.truncatedTo(ChronoUnit.MILLIS).toString())
-                .with("ago", age.toSeconds() < 1 ? "just now" : duration(age) + " ago");
+                .with("relative", relative);
+    }
+
+    /** Rounds to the nearest unit, because a delay of two hours is already a little shorter when a page shows it. */
+    static String dueIn(Duration wait) {
+        if (wait.toSeconds() < 1) {
+            return "now";
+        } else if (wait.toSeconds() < 120) {
+            return "in " + duration(wait);
+        }
+        ChronoUnit unit =
+                wait.toMinutes() < 115 ? ChronoUnit.MINUTES : wait.toHours() < 48 ? ChronoUnit.HOURS : ChronoUnit.DAYS;
+        return "in " + duration(wait.plus(unit.getDuration().dividedBy(2)).truncatedTo(unit));
     }
 
     /** Turns {@code CATCHING_UP} into {@code Catching up}. */

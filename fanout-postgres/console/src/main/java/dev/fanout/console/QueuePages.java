@@ -23,14 +23,15 @@ final class QueuePages {
     /** Counting items scans them, so these pages refresh less often than the others. */
     private static final int REFRESH_SECONDS = 10;
 
-    private static final int TENANTS_PER_PAGE = 20;
     private static final int INSTANCES_READ = 10_000;
     private static final int ROWS = 100;
 
-    record Row(Queue.Depth depth, Queue.State state) {}
+    /** The status is null unless the instance is paused or has items that are being retried. */
+    record Row(Queue.Depth depth, Queue.State state, Queue.@Nullable InstanceStatus status) {}
 
     private static final Comparator<Row> WORST_FIRST = Comparator.comparingLong(
                     (Row row) -> row.depth().dead())
+            .thenComparing(row -> row.status() != null || row.state().compareTo(Queue.State.FAILING) >= 0)
             .thenComparing(Row::state)
             .thenComparingLong(row -> row.depth().items())
             .reversed();
@@ -41,12 +42,16 @@ final class QueuePages {
         List<ChildSummary> queues = exchange.optional("name").isEmpty()
                 ? snapshot.children().stream().filter(QueuePages::isQueue).toList()
                 : List.of(queue(exchange, snapshot));
+        String search = exchange.optional("tenant").strip();
         Model model = new Model()
                 .with("until", exchange.readUntil())
+                .with("onlyQueue", exchange.optional("name"))
+                .with("search", search)
+                .with("allTenantsUrl", exchange.url("/queues", "name", exchange.optional("name")))
                 .withList(
                         "queues",
                         queues.stream()
-                                .map(queue -> depths(exchange, queue.name()))
+                                .map(queue -> depths(exchange, queue.name(), search))
                                 .toList());
         return new Page("queues", "Queues", REFRESH_SECONDS, model);
     }
@@ -63,26 +68,30 @@ final class QueuePages {
         return child;
     }
 
-    private static Model depths(Exchange exchange, String name) {
+    private static Model depths(Exchange exchange, String name, String search) {
         Queue queue = exchange.fanout().queue(name);
         String after = exchange.optional("after");
-        List<String> tenants = queue.tenants(after.isEmpty() ? "" : EntityRef.checkTenant(after), TENANTS_PER_PAGE + 1);
+        TenantSearch page = TenantSearch.of(queue, search, after.isEmpty() ? "" : EntityRef.checkTenant(after));
+        Map<List<String>, Queue.InstanceStatus> statuses = new LinkedHashMap<>();
+        Stream.concat(queue.failing(INSTANCES_READ).stream(), queue.paused(INSTANCES_READ).stream())
+                .filter(status -> TenantSearch.matches(status.tenant(), search))
+                .forEach(status -> statuses.put(List.of(status.tenant(), status.instance()), status));
         List<Row> rows = new ArrayList<>();
         boolean incomplete = false;
-        for (String tenant : tenants.subList(0, Math.min(tenants.size(), TENANTS_PER_PAGE))) {
+        for (String tenant : page.tenants()) {
             Map<String, Queue.State> states = new HashMap<>();
             queue.instances(tenant, INSTANCES_READ)
                     .forEach(instance -> states.put(instance.spec().id(), instance.state()));
             incomplete |= states.size() == INSTANCES_READ;
             for (Queue.Depth depth : queue.depths(tenant, INSTANCES_READ)) {
-                rows.add(new Row(depth, states.getOrDefault(depth.instance(), Queue.State.FLOWING)));
+                rows.add(new Row(
+                        depth,
+                        states.getOrDefault(depth.instance(), Queue.State.FLOWING),
+                        statuses.get(List.of(tenant, depth.instance()))));
             }
         }
-        Map<List<String>, Queue.InstanceStatus> statuses = new LinkedHashMap<>();
-        Stream.concat(queue.failing(INSTANCES_READ).stream(), queue.paused(INSTANCES_READ).stream())
-                .forEach(status -> statuses.put(List.of(status.tenant(), status.instance()), status));
-        List<Queue.Dead> dead = queue.allDead(ROWS + 1);
-        boolean moreTenants = tenants.size() > TENANTS_PER_PAGE;
+        // "Requeue all" covers every tenant, so it must not appear above the results of a search.
+        List<Queue.Dead> dead = after.isEmpty() && search.isEmpty() ? queue.allDead(ROWS + 1) : List.of();
         return new Model()
                 .with("name", name)
                 .with("childUrl", exchange.childUrl(name))
@@ -104,18 +113,12 @@ final class QueuePages {
                         rows.stream()
                                 .sorted(WORST_FIRST)
                                 .limit(ROWS)
-                                .map(row -> row(
-                                        exchange,
-                                        name,
-                                        row,
-                                        statuses.get(List.of(
-                                                row.depth().tenant(),
-                                                row.depth().instance()))))
+                                .map(row -> row(exchange, name, row))
                                 .toList())
                 .withList(
                         "statuses",
                         statuses.values().stream()
-                                .limit(ROWS)
+                                .limit(after.isEmpty() ? ROWS : 0)
                                 .map(status -> status(exchange, name, status))
                                 .toList())
                 .with("statusesCutAt", statuses.size() > ROWS ? ROWS : 0)
@@ -129,13 +132,13 @@ final class QueuePages {
                 .with("requeueAll", exchange.bulkButton("Requeue all", "requeue-all-dead", "child", name))
                 .with("cutAt", rows.size() > ROWS ? ROWS : 0)
                 .with("readLimit", incomplete ? (long) INSTANCES_READ : 0)
-                .with("paged", moreTenants || !after.isEmpty())
-                .with("firstUrl", after.isEmpty() ? "" : exchange.url("/queues", "name", name))
+                .with("paged", !page.next().isEmpty() || !after.isEmpty())
+                .with("firstUrl", after.isEmpty() ? "" : exchange.url("/queues", "name", name, "tenant", search))
                 .with(
                         "nextUrl",
-                        moreTenants
-                                ? exchange.url("/queues", "name", name, "after", tenants.get(TENANTS_PER_PAGE - 1))
-                                : "");
+                        page.next().isEmpty()
+                                ? ""
+                                : exchange.url("/queues", "name", name, "tenant", search, "after", page.next()));
     }
 
     private static Model status(Exchange exchange, String queue, Queue.InstanceStatus status) {
@@ -151,7 +154,7 @@ final class QueuePages {
                 .with(
                         "nextRetryAt",
                         Optional.ofNullable(status.paused() ? null : status.nextRetryAt())
-                                .map(Formats::time))
+                                .map(Formats::due))
                 .with(
                         "retry",
                         status.retrying() == 0 || status.paused()
@@ -178,8 +181,9 @@ final class QueuePages {
                 .with("url", exchange.url("/queue", "name", queue, "tenant", tenant, "instance", instance));
     }
 
-    private static Model row(Exchange exchange, String queue, Row row, Queue.@Nullable InstanceStatus status) {
+    private static Model row(Exchange exchange, String queue, Row row) {
         Queue.Depth depth = row.depth();
+        Queue.InstanceStatus status = row.status();
         String label = Formats.label(row.state());
         Badge badge = switch (row.state()) {
             case FLOWING ->
