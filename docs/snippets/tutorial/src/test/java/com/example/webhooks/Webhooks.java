@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package com.example.webhooks;
+
+import dev.fanout.ConsumerSpec;
+import dev.fanout.Event;
+import dev.fanout.Outcome;
+import dev.fanout.Queue;
+import dev.fanout.spring.boot.FanoutConsumer;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+// snippet: webhook-sender
+@FanoutConsumer(
+        queue = "webhooks",
+        stream = "orders",
+        instance = FanoutConsumer.ALL_INSTANCES,
+        concurrency = "16",
+        backOffByInstance = true,
+        retryOn = IOException.class)
+class Webhooks implements ConsumerSpec.Handler {
+    interface Endpoints {
+        URI url(String tenant, String instance);
+    }
+
+    private final HttpClient http =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final Endpoints endpoints;
+
+    Webhooks(Endpoints endpoints) {
+        this.endpoints = endpoints;
+    }
+
+    @Override
+    public Outcome handle(Queue.Item item) throws IOException, InterruptedException {
+        Event event = item.event();
+        HttpResponse<Void> response = send(HttpRequest.newBuilder(endpoints.url(item.tenant(), item.instance()))
+                .header("Content-Type", "application/json")
+                .header("Webhook-Id", event.id().toString())
+                .header("Webhook-Event-Type", encode(event.type()))
+                .header("Webhook-Entity-Type", encode(event.entity().type()))
+                .header("Webhook-Entity-Id", encode(event.entity().id()))
+                .POST(HttpRequest.BodyPublishers.ofString(event.payload().json()))
+                .build());
+        int status = response.statusCode();
+        Optional<Duration> wait = response.headers().firstValue("Retry-After").flatMap(Webhooks::retryAfter);
+        if (status == 429 || (status == 503 && wait.isPresent())) {
+            return Outcome.retry(wait.orElse(Duration.ofMinutes(1)));
+        }
+        if (status == 408 || status >= 500) {
+            throw new IOException("status " + status);
+        }
+        return status < 300 ? Outcome.applied() : Outcome.park("status " + status);
+    }
+
+    // HttpRequest.timeout ends when the headers arrive. This deadline covers the body too.
+    private HttpResponse<Void> send(HttpRequest request) throws IOException, InterruptedException {
+        var call = http.sendAsync(request, HttpResponse.BodyHandlers.discarding());
+        try {
+            return call.get(5, TimeUnit.SECONDS);
+        } catch (TimeoutException e) {
+            throw new HttpTimeoutException("no complete response within 5 s");
+        } catch (ExecutionException e) {
+            throw new IOException(e.getCause());
+        } finally {
+            call.cancel(true); // closes the connection of an unfinished call
+        }
+    }
+
+    private static Optional<Duration> retryAfter(String value) {
+        try {
+            double seconds = value.matches("[0-9]+") ? Double.parseDouble(value) : secondsUntil(value);
+            return Optional.of(Duration.ofSeconds((long) Math.max(1, Math.min(seconds, 3600))));
+        } catch (DateTimeParseException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static long secondsUntil(String date) {
+        Instant until = DateTimeFormatter.RFC_1123_DATE_TIME.parse(date, Instant::from);
+        return until.getEpochSecond() - Instant.now().getEpochSecond();
+    }
+
+    private static String encode(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+    }
+}
+// end
