@@ -208,6 +208,7 @@ create table fanout.queue_held (
     scheduled_retries integer not null default 0,
     retryable_attempt integer,
     urgent_attempt    integer,
+    passed            boolean not null default false,
     PRIMARY KEY (instance, no),
     FOREIGN KEY (entity_no, tenant) REFERENCES fanout.entity(no, tenant),
     FOREIGN KEY (instance, tenant) REFERENCES fanout.queue_instance(no, tenant) ON DELETE CASCADE,
