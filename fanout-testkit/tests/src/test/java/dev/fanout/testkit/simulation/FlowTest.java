@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -39,6 +40,8 @@ class FlowTest {
 
     private static final long SEEDS = 20;
     private static final long LONG_SEEDS = 600;
+    private static final long INSTANCE_SEEDS = 4;
+    private static final long LONG_INSTANCE_SEEDS = 60;
 
     private static final boolean CUSTOM = List.of("seed", "seeds", "first", "flow").stream()
             .anyMatch(name -> System.getProperty("fanout." + name) != null);
@@ -56,6 +59,22 @@ class FlowTest {
     void work_flows_in_a_campaign() {
         assumeTrue(!CUSTOM);
         check(SEEDS, LONG_SEEDS);
+    }
+
+    @Test
+    void healthy_items_flow_beside_failing_ones_of_their_instance() {
+        assumeTrue(System.getProperty("fanout.flow") == null);
+        Long one = Long.getLong("fanout.seed");
+        checkInstances(
+                one != null ? one : Long.getLong("fanout.first", 0),
+                one != null ? 1 : Long.getLong("fanout.seeds", INSTANCE_SEEDS));
+    }
+
+    @Test
+    @Tag("long")
+    void healthy_items_flow_beside_failing_ones_in_a_campaign() {
+        assumeTrue(!CUSTOM);
+        checkInstances(INSTANCE_SEEDS, LONG_INSTANCE_SEEDS);
     }
 
     /** Each of these seeds has exposed a fault that few others do. */
@@ -106,6 +125,14 @@ class FlowTest {
 
     static LongStream endpointSeeds() {
         return LongStream.range(0, 25);
+    }
+
+    private static void checkInstances(long first, long count) {
+        assertThat(LongStream.range(first, first + count)
+                        .mapToObj(new InstanceFlowPhase())
+                        .flatMap(Optional::stream))
+                .as("the violations; repeat one with -Dfanout.seed")
+                .isEmpty();
     }
 
     private static void check(long first, long count) {

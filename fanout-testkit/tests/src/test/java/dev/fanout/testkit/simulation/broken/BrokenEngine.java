@@ -2,6 +2,7 @@
 package dev.fanout.testkit.simulation.broken;
 
 import dev.fanout.testkit.simulation.Fault;
+import dev.fanout.testkit.simulation.InstanceFlowPhase;
 import dev.fanout.testkit.simulation.Invariant;
 import dev.fanout.testkit.simulation.OneFlowPhase;
 import dev.fanout.testkit.simulation.OneSlowHandlerPhase;
@@ -384,6 +385,12 @@ enum BrokenEngine {
             "earlyCredit + 2",
             "0",
             "RECOVERY"),
+    DEFERRAL_RESTS_INSTANCE(
+            "a deferral rests an instance although its queue does not back off by instance",
+            "dev.fanout.internal.consumer.LastCalls",
+            "deferral && judge.backsOffByInstance()",
+            "deferral",
+            "NEEDLESS_WAIT"),
     ITEM_AFTER_SHUTDOWN(
             "a consumer starts further items while its node closes",
             "dev.fanout.internal.consumer.ItemDispatcher",
@@ -407,7 +414,7 @@ enum BrokenEngine {
     /** For a mutant that only slow handlers expose, the invariant that it must break. */
     private final @Nullable Invariant callBound;
 
-    /** For a mutant that only the flow phase exposes, the name of the {@code FlowProperty} that it must violate. */
+    /** For a mutant that only a flow phase exposes, the name of the property that it must violate. */
     private final @Nullable String flowProperty;
 
     BrokenEngine(String fault, String className, String original, String replacement) {
@@ -445,6 +452,9 @@ enum BrokenEngine {
 
     /** Returns whether the seed leaves out the feature that this mutant breaks. */
     boolean isUnusedBy(long seed) {
+        if (this == DEFERRAL_RESTS_INSTANCE) {
+            return InstanceFlowPhase.backsOffByInstance(seed);
+        }
         if (flowProperty != null) {
             return !OneFlowPhase.exercises(seed, flowProperty, className.contains(".consumer."));
         }
@@ -470,6 +480,9 @@ enum BrokenEngine {
 
     /** Returns the class that runs the part of a seed that can expose this mutant. */
     Class<?> phase() {
+        if (this == DEFERRAL_RESTS_INSTANCE) {
+            return InstanceFlowPhase.class;
+        }
         if (flowProperty != null) {
             return OneFlowPhase.class;
         }
