@@ -197,6 +197,11 @@ public record Options(
         return Duration.ofMillis(LINGER_MILLIS[Math.floorMod(seed, LINGER_MILLIS.length)]);
     }
 
+    /** Returns whether the queue declares {@code backOffByInstance()}. The period shares no factor with those above. */
+    boolean backsOffByInstance() {
+        return Math.floorMod(seed, 3) == 0;
+    }
+
     boolean has(Fault fault) {
         return faults.contains(fault) || (fault == Fault.DEPLOYMENTS && hasRollouts());
     }

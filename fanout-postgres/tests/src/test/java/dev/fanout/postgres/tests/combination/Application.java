@@ -172,7 +172,11 @@ final class Application implements AutoCloseable {
                                 .timeout(Duration.ofSeconds(90)))
                 .child(FORWARDER, c -> c.of(STREAM).filter(Filter.type("customer.*")).stream(CHILD_STREAM))
                 .child("audit-trail", c -> c.of(CHILD_STREAM).projection(stores.get("audit-trail")))
-                .child(QUEUE, c -> c.of(STREAM).queue());
+                .child(
+                        QUEUE,
+                        c -> release % 2 == 0
+                                ? c.of(STREAM).queue().backOffByInstance()
+                                : c.of(STREAM).queue());
         lateChildren.forEach(spec -> builder.child(spec.name(), ignored -> spec));
         if (revision() == 2) {
             addUpcasters(builder, "order");
