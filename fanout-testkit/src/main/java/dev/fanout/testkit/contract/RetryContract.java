@@ -9,6 +9,7 @@ import dev.fanout.spi.Blocks;
 import dev.fanout.spi.Blocks.Block;
 import dev.fanout.spi.Claims.Claim;
 import dev.fanout.spi.Claims.Holding;
+import dev.fanout.spi.Claims.Line;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Aside;
 import dev.fanout.spi.Cursors.Blocked;
@@ -21,7 +22,9 @@ import dev.fanout.spi.Parked.Wish;
 import dev.fanout.spi.Queues.Enqueued;
 import dev.fanout.spi.Queues.Item;
 import dev.fanout.spi.internal.BoundedUnparking;
+import dev.fanout.spi.internal.InstanceControls;
 import dev.fanout.spi.internal.ItemRetries;
+import dev.fanout.spi.internal.ItemRetries.Failing;
 import dev.fanout.spi.internal.ItemRetries.Requeued;
 import dev.fanout.spi.internal.ItemRetries.Stalled;
 import dev.fanout.spi.internal.ParkedSelections;
@@ -53,6 +56,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
     private static final List<Duration> ALWAYS = List.of(Duration.ZERO);
     private static final String ID = "worker";
+    private static final Holding DOWN = new Holding(false, Duration.ZERO, false, 0, "down");
     private static final Holding DIED = new Holding(false, Duration.ZERO, true, 1, "broken");
     private static final Holding REJECTED = new Holding(false, Duration.ZERO, true, 0, "rejected");
 
@@ -309,6 +313,99 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
         store.queues().remove(QUEUE, TENANT, ID);
         assertThat(items.stalled(1, Duration.ZERO, Duration.ZERO)).isEmpty();
+    }
+
+    @Test
+    void an_instance_is_failing_while_it_has_a_live_failed_item() {
+        ItemRetries items = require(ItemRetries.class);
+        long instance = enqueueOnePerEntity(3);
+        List<Claim> all = claim(instance, 3);
+        assertThat(items.failing(QUEUE)).isEmpty();
+
+        claims.hold(all.subList(0, 1), DOWN);
+        claims.hold(all.subList(1, 2), FAILED);
+        List<Claim> again = claim(instance, 2);
+        assertThat(items.failing(QUEUE))
+                .extracting(Failing::instance, Failing::items, Failing::deliveries, Failing::cause)
+                .containsExactly(tuple(new Line(instance, TENANT, ID), 2L, 4L, "down"));
+        assertThat(items.failing(QUEUE).get(0).age()).isBetween(Duration.ZERO, HOUR);
+        assertThat(items.failing("other")).isEmpty();
+
+        claims.acknowledge(again.subList(0, 1));
+        assertThat(items.failing(QUEUE))
+                .extracting(Failing::items, Failing::deliveries, Failing::cause)
+                .containsExactly(tuple(1L, 2L, "broken"));
+        claims.hold(again.subList(1, 2), REJECTED);
+        assertThat(items.failing(QUEUE)).isEmpty();
+    }
+
+    @Test
+    void released_and_deferred_items_make_no_instance_failing() {
+        long instance = enqueueOnePerEntity(2);
+        claims.hold(claim(instance, 1), new Holding(false, HOUR, false, 0, null));
+        claims.hold(claim(instance, 1), new Holding(false, HOUR, false, 0, SelectiveClaims.DEFERRED));
+
+        assertThat(require(ItemRetries.class).failing(QUEUE)).isEmpty();
+    }
+
+    @Test
+    void a_success_passes_only_the_items_of_its_instance_that_have_failed_before() {
+        ItemRetries items = require(ItemRetries.class);
+        long instance = enqueueOnePerEntity(3);
+        long other = registerFailing("other");
+        List<Claim> all = claim(instance, 3);
+        claims.hold(all.subList(0, 1), DOWN);
+        claims.hold(all.subList(1, 2), new Holding(false, Duration.ZERO, false, 0, null));
+
+        items.markPassed(List.of(instance));
+        assertThat(failingInstances()).containsExactly(other);
+
+        List<Claim> again = claim(instance, 2);
+        claims.hold(again.subList(0, 1), DOWN);
+        assertThat(failingInstances()).containsExactly(other);
+
+        claims.hold(List.of(again.get(1), all.get(2)), FAILED);
+        assertThat(items.failing(QUEUE))
+                .extracting(one -> one.instance().no(), Failing::items, Failing::cause)
+                .containsExactly(tuple(instance, 2L, "broken"), tuple(other, 1L, "down"));
+
+        items.markPassed(List.of(instance, other));
+        assertThat(failingInstances()).isEmpty();
+    }
+
+    @Test
+    void paused_and_removed_instances_are_neither_failing_nor_active() {
+        ItemRetries items = require(ItemRetries.class);
+        InstanceControls controls = require(InstanceControls.class);
+        long first = registerFailing("first");
+        long second = registerFailing("second");
+        long third = registerFailing("third");
+        registerAndEnqueue(InstanceSpec.of("empty"), List.of());
+        assertThat(failingInstances()).containsExactly(first, second, third);
+        assertThat(items.countActive(QUEUE, 9)).isEqualTo(4);
+        assertThat(items.countActive(QUEUE, 3)).isEqualTo(3);
+        assertThat(items.countActive("other", 9)).isZero();
+
+        controls.pause(first, true);
+        store.queues().remove(QUEUE, TENANT, "second");
+        assertThat(failingInstances()).containsExactly(third);
+        assertThat(items.countActive(QUEUE, 9)).isEqualTo(2);
+
+        controls.pause(first, false);
+        assertThat(failingInstances()).containsExactly(first, third);
+        assertThat(items.countActive(QUEUE, 9)).isEqualTo(3);
+    }
+
+    private long registerFailing(String id) {
+        long instance = registerAndEnqueue(InstanceSpec.of(id));
+        claims.hold(claim(instance, 1), DOWN);
+        return instance;
+    }
+
+    private List<Long> failingInstances() {
+        return require(ItemRetries.class).failing(QUEUE).stream()
+                .map(one -> one.instance().no())
+                .toList();
     }
 
     @Test

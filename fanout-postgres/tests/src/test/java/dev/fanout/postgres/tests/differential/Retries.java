@@ -42,7 +42,9 @@ final class Retries {
     static Operation ofQueue(Dice dice) {
         return dice.rarely()
                 ? new Unpark(dice.pick(World.INSTANCES), dice.pick(BOUNDS), dice.below(3))
-                : new RetryQueue(dice.pick(SCHEDULES));
+                : dice.below(4) == 0
+                        ? new MarkPassed(dice.pick(World.INSTANCES))
+                        : new RetryQueue(dice.pick(SCHEDULES));
     }
 
     record RetryParked(Place place, List<Duration> schedule) implements Operation {
@@ -63,6 +65,19 @@ final class Retries {
                     side.store.extension(ScheduledRetries.class).orElseThrow();
             return "retried " + retries.retryDead(World.QUEUE, schedule, ALL)
                     + sorted(retries.takeDueInstanceEntities(World.QUEUE, schedule, ALL).stream());
+        }
+    }
+
+    record MarkPassed(String name) implements Operation {
+        @Override
+        public <T> String on(Side<T> side) {
+            ItemRetries retries = side.store.extension(ItemRetries.class).orElseThrow();
+            InstanceSpec spec = World.spec(name);
+            side.store
+                    .claims()
+                    .line(World.QUEUE, spec.tenant(), spec.id())
+                    .ifPresent(line -> retries.markPassed(List.of(line.no())));
+            return failing(retries);
         }
     }
 
@@ -95,12 +110,25 @@ final class Retries {
         }
     }
 
-    /** Describes the stalled items, and the requeued ones among some claims. */
+    /** Describes the stalled items, the failing instances, and the requeued ones among some claims. */
     static String items(Side<?> side, List<Claim> claims) {
         ItemRetries retries = side.store.extension(ItemRetries.class).orElseThrow();
         return "\n    requeued " + sorted(retries.requeued(claims).values().stream()) + ", stalled "
                 + sorted(retries.stalled(2, Duration.ZERO, LONG).stream()
-                        .map(items -> List.of(items.requeued(), items.items())));
+                        .map(items -> List.of(items.requeued(), items.items())))
+                + ", " + failing(retries);
+    }
+
+    private static String failing(ItemRetries retries) {
+        return "failing "
+                + sorted(retries.failing(World.QUEUE).stream()
+                        .map(one -> List.of(
+                                one.instance().tenant(),
+                                one.instance().id(),
+                                one.items(),
+                                one.deliveries(),
+                                one.cause())))
+                + " of " + retries.countActive(World.QUEUE, ALL);
     }
 
     private static String sorted(Stream<?> values) {

@@ -11,7 +11,9 @@ import dev.fanout.FanoutBuilder;
 import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
+import dev.fanout.Queue;
 import dev.fanout.postgres.PostgresStore;
+import dev.fanout.spi.internal.ItemRetries;
 import dev.fanout.testkit.EmbeddedPostgres;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
@@ -118,6 +120,33 @@ class QueueCostTest {
             node.fanout.queue("jobs0").register(InstanceSpec.of("last").filter(Filter.type("order")));
             node.consume(0, null);
             return node.costPerEvent(BUFFERS);
+        }
+    }
+
+    @Test
+    void healthy_instances_add_nothing_to_the_cost_of_reading_the_failing_ones() throws Exception {
+        assertFlat(failingBesideHealthyInstances(100), failingBesideHealthyInstances(10_000));
+    }
+
+    /** Each healthy instance has an item that waits for its first attempt. */
+    private static Cost failingBesideHealthyInstances(int healthy) throws Exception {
+        try (Node node = new Node(1)) {
+            int failing = 5;
+            node.register(0, failing + healthy, "order");
+            node.append("order", 1);
+            node.awaitItems(failing + healthy);
+            Queue queue = node.fanout.queue("jobs0");
+            queue.fail(queue.claim(failing, Duration.ofMinutes(1)), "refused");
+            node.fanout.close();
+            ItemRetries retries =
+                    PostgresStore.of(node.pool).extension(ItemRetries.class).orElseThrow();
+            for (int i = -EVENTS; i < EVENTS; i++) {
+                if (i == 0) {
+                    node.resetCounts();
+                }
+                assertThat(retries.failing("jobs0")).hasSize(failing);
+            }
+            return node.cost(BUFFERS, EVENTS);
         }
     }
 
