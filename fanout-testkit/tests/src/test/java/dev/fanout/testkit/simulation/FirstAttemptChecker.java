@@ -40,15 +40,13 @@ final class FirstAttemptChecker {
     static final class Job {
         private final Endpoint instance;
         private final String entity;
-        private final boolean healthy;
         private final long appendedAt;
         private int calls;
         private long unexplained;
 
-        private Job(Endpoint instance, String entity, boolean healthy, long appendedAt) {
+        private Job(Endpoint instance, String entity, long appendedAt) {
             this.instance = instance;
             this.entity = entity;
-            this.healthy = healthy;
             this.appendedAt = appendedAt;
         }
     }
@@ -117,7 +115,7 @@ final class FirstAttemptChecker {
 
     Job appended(Endpoint instance, String entity, boolean healthy) {
         advance();
-        Job job = new Job(instance, entity, healthy, now);
+        Job job = new Job(instance, entity, now);
         entities.computeIfAbsent(entity, any -> new ArrayDeque<>()).add(job);
         if (healthy) {
             waiting.add(job);

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Checks that work flows, seed by seed. {@code -Dfanout.seed=N} runs one seed, and {@code -Dfanout.seeds=N} that many from
  * {@code -Dfanout.first=N} on. {@code -Dfanout.flow=CONSUMER,ISOLATION,RECOVERY} skips the seeds of other kinds of handler
- * and of other properties.
+ * and of other properties, and those of {@link InstanceFlowPhase}.
  */
 class FlowTest {
 
