@@ -39,6 +39,7 @@ END,
     function      text, -- the registered function that events must pass too
     config        jsonb, -- what that is made from
     paused        boolean not null default false,
+    failing_since timestamp with time zone,
     PRIMARY KEY (no),
     UNIQUE (no, tenant),
     FOREIGN KEY (queue) REFERENCES fanout.queue(no),
@@ -208,7 +209,6 @@ create table fanout.queue_held (
     scheduled_retries integer not null default 0,
     retryable_attempt integer,
     urgent_attempt    integer,
-    passed            boolean not null default false,
     PRIMARY KEY (instance, no),
     FOREIGN KEY (entity_no, tenant) REFERENCES fanout.entity(no, tenant),
     FOREIGN KEY (instance, tenant) REFERENCES fanout.queue_instance(no, tenant) ON DELETE CASCADE,

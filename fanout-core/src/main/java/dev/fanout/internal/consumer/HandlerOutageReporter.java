@@ -1,17 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.consumer;
 
+import dev.fanout.EntityRef;
+import dev.fanout.Status.Problem;
 import dev.fanout.internal.lag.HandlerOutageStatusStore;
+import dev.fanout.internal.lag.StallReporter;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.FailureFacts.Kind;
+import dev.fanout.spi.internal.ItemRetries.Failing;
+import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
-/** Logs, and publishes to the status, that nothing succeeds in one consumer. For use by one thread at a time. */
+/**
+ * Logs, and publishes to the status, that nothing succeeds in one consumer, or else in some instances of its queue. It reads those
+ * from the store, so all consumers report the same ones. For use by one thread at a time.
+ */
 final class HandlerOutageReporter {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(HandlerOutageReporter.class);
@@ -19,10 +31,14 @@ final class HandlerOutageReporter {
     /** Long enough for a consumer to get past a few dozen poison items without a warning. */
     private static final long WARN_AFTER = Duration.ofSeconds(5).toNanos();
 
+    private static final long INSTANCES_INTERVAL = Duration.ofSeconds(5).toNanos();
+    private static final int MAX_NAMED = 5;
+
     private final String queue;
     private final HandlerOutageStatusStore handlerOutageStatusStore;
     private final long reportAfter;
     private final WarningThrottle warnings;
+    private final Store<?> store;
     private final Platform platform;
 
     private boolean failing;
@@ -33,17 +49,22 @@ final class HandlerOutageReporter {
     private String cause = "";
     private Kind kind = Kind.OTHER;
 
+    private boolean watchesInstances;
+    private boolean reportedInstances;
+    private long instancesAt;
+
     HandlerOutageReporter(
             String queue,
             HandlerOutageStatusStore handlerOutageStatusStore,
             Duration late,
             WarningThrottle warnings,
-            Platform platform) {
+            Store<?> store) {
         this.queue = queue;
         this.handlerOutageStatusStore = handlerOutageStatusStore;
         this.reportAfter = AsyncCalls.nanos(late);
         this.warnings = warnings;
-        this.platform = platform;
+        this.store = store;
+        this.platform = store.platform();
     }
 
     /** Records a failure that may be an outage. */
@@ -69,8 +90,12 @@ final class HandlerOutageReporter {
         }
     }
 
-    /** Returns the nanoseconds until {@link #update} has work; {@link Long#MAX_VALUE} for never. */
+    /** Returns the nanoseconds until {@link #update} or {@link #updateInstances} has work; {@link Long#MAX_VALUE} for never. */
     long dueIn() {
+        return Math.min(outageDueIn(), watchesInstances ? instancesAt - platform.nanoTime() : Long.MAX_VALUE);
+    }
+
+    private long outageDueIn() {
         return failing || reported ? checkAt - platform.nanoTime() : Long.MAX_VALUE;
     }
 
@@ -80,7 +105,7 @@ final class HandlerOutageReporter {
      * @param stillFailing false if the failed items are gone, for example because another consumer has handled them
      */
     void update(BooleanSupplier stillFailing) {
-        if (dueIn() > 0) {
+        if (outageDueIn() > 0) {
             return;
         }
         try {
@@ -106,6 +131,67 @@ final class HandlerOutageReporter {
         long untilLate = since + reportAfter - now;
         long refresh = HandlerOutageStatusStore.REFRESH.toNanos();
         checkAt = now + (untilLate > 0 ? Math.min(untilLate, refresh) : refresh);
+    }
+
+    /** Takes over the report of an earlier process. */
+    void adoptInstances() {
+        reportedInstances = true;
+        watchInstances();
+    }
+
+    /** Makes {@link #updateInstances} read the failing instances, until there are none. */
+    void watchInstances() {
+        if (!watchesInstances) {
+            watchesInstances = true;
+            instancesAt = platform.nanoTime() + Math.min(INSTANCES_INTERVAL, reportAfter);
+        }
+    }
+
+    /** Leaves the report to expire, or to the next process. */
+    void ignoreInstances() {
+        watchesInstances = false;
+    }
+
+    /** Names the instances that have failed for long, if that is due. A single item counts only if its failure is transient. */
+    void updateInstances(Supplier<List<Failing>> stored) {
+        if (!watchesInstances || instancesAt - platform.nanoTime() > 0) {
+            return;
+        }
+        instancesAt = platform.nanoTime() + Math.min(INSTANCES_INTERVAL, reportAfter);
+        try {
+            List<Failing> all = stored.get();
+            List<Failing> down = all.stream()
+                    .filter(one -> AsyncCalls.nanos(one.age()) >= reportAfter)
+                    .filter(one -> one.items() > 1 || FailureText.isTransient(one.cause()))
+                    .toList();
+            if (!down.isEmpty() && !reported) {
+                reportedInstances = true;
+                store.distances().report(problem(down), StallReporter.VALIDITY);
+            } else if (reportedInstances) {
+                store.distances().resolve(ProblemKind.QUEUE_INSTANCES_FAILING.id(), queue);
+                reportedInstances = false;
+            }
+            watchesInstances = !all.isEmpty();
+        } catch (RuntimeException failure) {
+            LOG.debug("queue={} could not report the failing instances", queue, failure);
+        }
+    }
+
+    private Problem problem(List<Failing> down) {
+        String names = down.stream()
+                .limit(MAX_NAMED)
+                .map(Failing::instance)
+                .map(line -> line.id()
+                        + (line.tenant().equals(EntityRef.DEFAULT_TENANT) ? "" : " of tenant " + line.tenant()))
+                .collect(Collectors.joining(", "));
+        return ProblemKind.QUEUE_INSTANCES_FAILING.problem(
+                queue,
+                "every call fails for " + names
+                        + (down.size() > MAX_NAMED ? " and " + (down.size() - MAX_NAMED) + " more" : "")
+                        + "; the first failed with: "
+                        + FailureText.statusLine(down.get(0).cause()),
+                "Run `fanout queue failing " + queue + "`. The retries are automatic; pause or remove an instance that"
+                        + " stays down. If each instance is one target and the queue lacks backOffByInstance, declare it.");
     }
 
     private void warn(long elapsed) {

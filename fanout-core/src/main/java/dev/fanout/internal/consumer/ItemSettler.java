@@ -139,10 +139,10 @@ public final class ItemSettler {
                 .anyMatch(spec -> spec.id().equals(line.id()) && spec.policy() == InstanceSpec.Policy.FIFO);
     }
 
-    /** Records that the failed items of some instances fail for their own reasons. */
-    void markPassed(List<Line> lines) {
+    /** Stores that some instances have begun to fail, or that they work again. */
+    void markFailing(List<Line> lines, boolean fails) {
         if (itemRetries != null && !lines.isEmpty()) {
-            itemRetries.markPassed(ItemClaimer.numbers(lines));
+            itemRetries.markFailing(ItemClaimer.numbers(lines), fails);
         }
     }
 

@@ -50,9 +50,6 @@ final class OutcomeRecorder {
     private final Backoff failureBackoff;
     private final List<Handled> unsettled = new ArrayList<>();
 
-    /** The instances with a success after a failure that the store does not know yet. */
-    private final Set<Line> passed = new LinkedHashSet<>();
-
     OutcomeRecorder(
             ConsumerWorker.ItemSource source,
             ConsumerWorker.FailureHandling handling,
@@ -82,6 +79,10 @@ final class OutcomeRecorder {
 
     /** Stores the outcomes. If the store fails, the rest stay for the next call. */
     void settle() {
+        // MUST precede the outcomes, because after a crash a stored failure returns only as a retry.
+        if (lastCalls.servesSeveral()) {
+            markInstances();
+        }
         List<Handled> done =
                 unsettled.stream().filter(one -> one.outcome().acknowledged()).toList();
         if (!done.isEmpty()) {
@@ -89,9 +90,6 @@ final class OutcomeRecorder {
             starvation.ended();
             prober.succeeded();
             done.forEach(one -> retries.settled(one, null));
-            done.stream()
-                    .filter(Handled::passesFailure)
-                    .forEach(one -> passed.add(one.item().line()));
             settled(done);
         }
         Map<Claim, Requeued> requeued = settler.requeued(unsettled.stream()
@@ -115,9 +113,25 @@ final class OutcomeRecorder {
             }
             settled(some);
         });
-        // MUST follow the failures, which may be in the same batch.
-        settler.markPassed(List.copyOf(passed));
-        passed.clear();
+    }
+
+    /** Stores which instances work again, and which have begun to fail. A retry that fails may be a poison item, and marks nothing. */
+    private void markInstances() {
+        Set<Line> working = new LinkedHashSet<>();
+        Set<Line> failing = new LinkedHashSet<>();
+        for (Handled one : unsettled) {
+            if (one.passesFailure()) {
+                working.add(one.item().line());
+                failing.remove(one.item().line());
+            } else if (one.outcome() instanceof Outcome.Failed && one.verdict() != FailureVerdict.POISON) {
+                starvation.watchInstances();
+                if (retries.retry(one.item()) == null) {
+                    failing.add(one.item().line());
+                }
+            }
+        }
+        settler.markFailing(List.copyOf(working), false);
+        settler.markFailing(List.copyOf(failing), true);
     }
 
     private static List<ClaimedItem> items(List<Handled> handled) {

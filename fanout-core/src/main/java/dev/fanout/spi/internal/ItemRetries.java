@@ -32,14 +32,13 @@ public interface ItemRetries {
             String queue, boolean requeued, long items, String tenant, String instance, Duration age, String cause) {}
 
     /**
-     * An instance with live items that have failed, and that no success in the instance has {@linkplain #markPassed passed}.
+     * An instance that is {@linkplain #markFailing marked as failing}, and has live items that have failed.
      *
      * @param items the number of those items
-     * @param deliveries the sum of their deliveries
-     * @param age the time since the oldest was enqueued
+     * @param age the time since the mark, or since the oldest of them was enqueued if that is shorter
      * @param cause the last failure of the oldest
      */
-    record Failing(Line instance, long items, long deliveries, Duration age, String cause) {}
+    record Failing(Line instance, long items, Duration age, String cause) {}
 
     /** Returns those of some claimed items that are requeued, and that the caller still owns. */
     Map<Claim, Requeued> requeued(List<Claim> claims);
@@ -59,8 +58,8 @@ public interface ItemRetries {
      */
     List<Stalled> stalled(int attempts, Duration failingAge, Duration deferredAge);
 
-    /** Records a success in each of some instances, which shows that their failed items fail for their own reasons. */
-    void markPassed(List<Long> instances);
+    /** Sets or removes the mark of some instances. An existing mark keeps its time. */
+    void markFailing(List<Long> instances, boolean fails);
 
     /** Lists the failing instances of a queue that are not paused, oldest first. It visits no instance without a held item. */
     List<Failing> failing(String queue);

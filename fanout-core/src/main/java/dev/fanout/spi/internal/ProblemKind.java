@@ -194,8 +194,8 @@ public enum ProblemKind {
             without one.
             Remedy: Fix the cause, or return `Outcome.park`."""),
     QUEUE_INSTANCES_FAILING(Rule.RUNTIME_WARNING, """
-            Some instances have items that keep failing, are 30 s old, and that no success in their instance has followed,
-            as when their endpoints are down. The other instances continue.
+            Every call for some instances has failed for 30 s, as when their endpoints are down. The other instances
+            continue.
             Remedy: Run `fanout queue failing QUEUE`. The retries are automatic; pause or remove an instance that stays down.
             If each instance is one target, declare `backOffByInstance` to call it less often."""),
     QUEUE_HANDLER_HANGING(Rule.RUNTIME_WARNING, """

@@ -316,25 +316,26 @@ abstract class RetryContract<T> extends QueueFixture<T> {
     }
 
     @Test
-    void an_instance_is_failing_while_it_has_a_live_failed_item() {
+    void a_marked_instance_is_failing_while_it_has_a_live_failed_item() {
         ItemRetries items = require(ItemRetries.class);
         long instance = enqueueOnePerEntity(3);
         List<Claim> all = claim(instance, 3);
+        items.markFailing(List.of(instance), true);
         assertThat(items.failing(QUEUE)).isEmpty();
 
         claims.hold(all.subList(0, 1), DOWN);
         claims.hold(all.subList(1, 2), FAILED);
         List<Claim> again = claim(instance, 2);
         assertThat(items.failing(QUEUE))
-                .extracting(Failing::instance, Failing::items, Failing::deliveries, Failing::cause)
-                .containsExactly(tuple(new Line(instance, TENANT, ID), 2L, 4L, "down"));
+                .extracting(Failing::instance, Failing::items, Failing::cause)
+                .containsExactly(tuple(new Line(instance, TENANT, ID), 2L, "down"));
         assertThat(items.failing(QUEUE).get(0).age()).isBetween(Duration.ZERO, HOUR);
         assertThat(items.failing("other")).isEmpty();
 
         claims.acknowledge(again.subList(0, 1));
         assertThat(items.failing(QUEUE))
-                .extracting(Failing::items, Failing::deliveries, Failing::cause)
-                .containsExactly(tuple(1L, 2L, "broken"));
+                .extracting(Failing::items, Failing::cause)
+                .containsExactly(tuple(1L, "broken"));
         claims.hold(again.subList(1, 2), REJECTED);
         assertThat(items.failing(QUEUE)).isEmpty();
     }
@@ -344,33 +345,26 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         long instance = enqueueOnePerEntity(2);
         claims.hold(claim(instance, 1), new Holding(false, HOUR, false, 0, null));
         claims.hold(claim(instance, 1), new Holding(false, HOUR, false, 0, SelectiveClaims.DEFERRED));
+        require(ItemRetries.class).markFailing(List.of(instance), true);
 
         assertThat(require(ItemRetries.class).failing(QUEUE)).isEmpty();
     }
 
     @Test
-    void a_success_passes_only_the_items_of_its_instance_that_have_failed_before() {
+    void a_mark_keeps_its_time_until_it_is_removed() {
         ItemRetries items = require(ItemRetries.class);
-        long instance = enqueueOnePerEntity(3);
-        long other = registerFailing("other");
-        List<Claim> all = claim(instance, 3);
-        claims.hold(all.subList(0, 1), DOWN);
-        claims.hold(all.subList(1, 2), new Holding(false, Duration.ZERO, false, 0, null));
+        long first = registerFailing("first");
+        long second = registerFailing("second");
 
-        items.markPassed(List.of(instance));
-        assertThat(failingInstances()).containsExactly(other);
+        items.markFailing(List.of(first), true);
+        assertThat(failingInstances()).containsExactly(first, second);
 
-        List<Claim> again = claim(instance, 2);
-        claims.hold(again.subList(0, 1), DOWN);
-        assertThat(failingInstances()).containsExactly(other);
+        items.markFailing(List.of(first), false);
+        items.markFailing(List.of(first), false);
+        assertThat(failingInstances()).containsExactly(second);
 
-        claims.hold(List.of(again.get(1), all.get(2)), FAILED);
-        assertThat(items.failing(QUEUE))
-                .extracting(one -> one.instance().no(), Failing::items, Failing::cause)
-                .containsExactly(tuple(instance, 2L, "broken"), tuple(other, 1L, "down"));
-
-        items.markPassed(List.of(instance, other));
-        assertThat(failingInstances()).isEmpty();
+        items.markFailing(List.of(first, second), true);
+        assertThat(failingInstances()).containsExactlyInAnyOrder(first, second);
     }
 
     @Test
@@ -399,6 +393,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
     private long registerFailing(String id) {
         long instance = registerAndEnqueue(InstanceSpec.of(id));
         claims.hold(claim(instance, 1), DOWN);
+        require(ItemRetries.class).markFailing(List.of(instance), true);
         return instance;
     }
 

@@ -57,9 +57,6 @@ final class ClaimTable {
     /** The attempt after which an operator has retried each item. */
     private final Map<ItemKey, Integer> urgentAttempts = new HashMap<>();
 
-    /** The failed items after which another item of their instance has succeeded. */
-    private final Map<ItemKey, Boolean> passed = new HashMap<>();
-
     private final UndoLog undoLog;
     private final QueueTable queues;
 
@@ -393,7 +390,6 @@ final class ClaimTable {
             undoLog.remove(scheduledRetries, key);
             undoLog.remove(retryableAttempts, key);
             undoLog.remove(urgentAttempts, key);
-            undoLog.remove(passed, key);
             releaseNext(claim.line(), claim.entityNo(), now);
         }
         return owned;
@@ -490,7 +486,6 @@ final class ClaimTable {
         undoLog.remove(scheduledRetries, key);
         undoLog.remove(retryableAttempts, key);
         undoLog.remove(urgentAttempts, key);
-        undoLog.remove(passed, key);
         queues.countDiscardedItem(listed.line());
         return true;
     }
@@ -543,22 +538,6 @@ final class ClaimTable {
                         : entry.itemState() == ItemState.IN_FLIGHT
                                 && !entry.cause().isEmpty())
                 .toList();
-    }
-
-    /** Returns the items of an instance that are being retried, and that no success has passed. */
-    Stream<UnsettledItem> unpassed(long instanceNo) {
-        return of(instanceNo)
-                .filter(entry -> entry.itemState() == ItemState.WAITING || entry.itemState() == ItemState.IN_FLIGHT)
-                .filter(entry -> !entry.cause().isEmpty()
-                        && !passed.containsKey(
-                                new ItemKey(instanceNo, entry.item().no())));
-    }
-
-    void markPassed(long instanceNo) {
-        unpassed(instanceNo)
-                .toList()
-                .forEach(entry ->
-                        undoLog.put(passed, new ItemKey(instanceNo, entry.item().no()), true));
     }
 
     List<UnsettledItem> waiting(long instanceNo) {

@@ -8,6 +8,7 @@ import dev.fanout.spi.internal.SelectiveClaims;
 import dev.fanout.testkit.memory.QueueTable.InstanceRow;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -68,9 +69,9 @@ record MemoryItemRetries(MemoryDatabase database, NodeConnection nodeConnection)
     }
 
     @Override
-    public void markPassed(List<Long> instances) {
+    public void markFailing(List<Long> instances, boolean fails) {
         nodeConnection.write(() -> {
-            instances.forEach(database.claims::markPassed);
+            instances.forEach(no -> database.queues.markFailing(no, fails ? database.clock.instant() : null));
             return instances;
         });
     }
@@ -87,20 +88,21 @@ record MemoryItemRetries(MemoryDatabase database, NodeConnection nodeConnection)
     }
 
     private Optional<Failing> failing(InstanceRow row) {
-        List<ClaimTable.UnsettledItem> failed = database.claims
-                .unpassed(row.no())
-                .filter(entry -> !entry.cause().equals(SelectiveClaims.DEFERRED))
+        Instant now = database.clock.instant();
+        List<ClaimTable.UnsettledItem> failed = database.claims.retrying(row.no(), now).stream()
+                .filter(entry -> !entry.cause().isEmpty() && !entry.cause().equals(SelectiveClaims.DEFERRED))
                 .toList();
-        return failed.stream()
-                .findFirst()
-                .map(oldest -> new Failing(
+        return database.queues
+                .failingSince(row.no())
+                .filter(any -> !failed.isEmpty())
+                .map(since -> new Failing(
                         new Line(row.no(), row.spec().tenant(), row.spec().id()),
                         failed.size(),
-                        failed.stream()
-                                .mapToLong(ClaimTable.UnsettledItem::attempts)
-                                .sum(),
-                        Duration.between(oldest.item().since(), database.clock.instant()),
-                        oldest.cause()));
+                        Duration.between(
+                                Collections.max(
+                                        List.of(since, failed.get(0).item().since())),
+                                now),
+                        failed.get(0).cause()));
     }
 
     @Override

@@ -27,6 +27,7 @@ import java.util.function.BiPredicate;
 import java.util.function.IntPredicate;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Stores queue instances, their items, their delivery records and their catch-up state. */
 final class QueueTable {
@@ -45,6 +46,7 @@ final class QueueTable {
     private final Map<DeliveryKey, Boolean> receipts = new HashMap<>();
 
     final BlockTable blocks;
+    private final Map<Long, Instant> failingSince = new HashMap<>();
     private final UndoLog undoLog;
     private final Sequence numbers;
     private final Sequence changes;
@@ -164,6 +166,18 @@ final class QueueTable {
 
     void acceptLostRecords(String queue) {
         instances(queue).forEach(row -> undoLog.put(lost, row.no(), 0L));
+    }
+
+    Optional<Instant> failingSince(long instanceNo) {
+        return Optional.ofNullable(failingSince.get(instanceNo));
+    }
+
+    void markFailing(long instanceNo, @Nullable Instant since) {
+        if (since == null) {
+            undoLog.remove(failingSince, instanceNo);
+        } else if (!failingSince.containsKey(instanceNo)) {
+            undoLog.put(failingSince, instanceNo, since);
+        }
     }
 
     boolean isPaused(long instance) {

@@ -76,10 +76,11 @@ public record PostgresItemRetries(StoreContext storeContext) implements ItemRetr
     }
 
     @Override
-    public void markPassed(List<Long> instances) {
-        storeContext.connectionRunner().autocommit("recording a success after a failure", connection -> {
-            try (PreparedStatement statement = prepare(connection, "queue/mark-passed")) {
+    public void markFailing(List<Long> instances, boolean fails) {
+        storeContext.connectionRunner().autocommit("marking failing instances", connection -> {
+            try (PreparedStatement statement = prepare(connection, "queue/mark-failing")) {
                 Parameters.of(statement)
+                        .add(fails)
                         .add(instances.stream().mapToLong(no -> no).toArray());
                 return statement.execute();
             }
@@ -99,9 +100,8 @@ public record PostgresItemRetries(StoreContext storeContext) implements ItemRetr
                         .all(row -> new Failing(
                                 new Line(row.getLong(1), row.getString(2), row.getString(3)),
                                 row.getLong(4),
-                                row.getLong(5),
-                                Duration.of(row.getLong(6), ChronoUnit.MICROS),
-                                row.getString(7)));
+                                Duration.of(row.getLong(5), ChronoUnit.MICROS),
+                                row.getString(6)));
             }
         });
     }

@@ -50,7 +50,7 @@ class BulkheadTest {
     /** A single thread needs 24 s for the damaged files, and a quarter of its time goes to their retries. */
     @ParameterizedTest
     @Tag("core")
-    @CsvSource({"8, 5", "1, 33"})
+    @CsvSource({"8, 5", "2, 18", "1, 33"})
     void good_files_follow_files_that_are_rejected_slowly(int threads, int seconds) {
         List<Endpoint> one = scene.register("t", 2, 1, 8).subList(0, 1);
         scene.answers.put(one.get(0), item -> {
@@ -136,6 +136,19 @@ class BulkheadTest {
 
         // All 16 threads would make 640 calls.
         assertThat(scene.delivered.size() - before).isGreaterThan(400);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void every_tenant_gets_a_turn_beside_many_busy_ones(int threads) {
+        List<Endpoint> all = scene.register("t", 21, 1, 1);
+        scene.callTime = ofMillis(250);
+        scene.send(all, 30);
+
+        scene.consume(scene.fanout, threads);
+        scene.pass(ofSeconds(24));
+
+        assertThat(all).allMatch(one -> scene.callsTo(one::equals).size() >= 3);
     }
 
     private void answerAfter(List<Endpoint> endpoints, Duration time) {

@@ -48,7 +48,7 @@ class FailingInstancesStatusTest {
         assertThat(kindsDuring(ofMinutes(1)))
                 .contains("queue_instances_failing")
                 .doesNotContain("store_down");
-        assertThat(scene.problems()).anySatisfy(problem -> {
+        assertThat(scene.fanout.status().problems()).anySatisfy(problem -> {
             assertThat(problem.cause()).contains("and 7 more", "refused");
             assertThat(problem.remedy()).contains("fanout queue failing hooks", "backOffByInstance");
         });
@@ -130,9 +130,22 @@ class FailingInstancesStatusTest {
 
         deploy();
         scene.send(one, 1);
-        scene.pass(ofSeconds(3));
+        scene.pass(ofSeconds(6));
 
         assertThat(kinds()).containsExactly("queue_items_stalled");
+    }
+
+    @Test
+    void a_short_interruption_of_an_old_backlog_is_no_failing_instance() {
+        List<Endpoint> one = scene.register("t", 2, 1, 1).subList(0, 1);
+        scene.send(one, 20);
+        scene.pass(ofSeconds(50));
+        scene.answers.put(one.get(0), scene::refuse);
+
+        scene.consume(consumer, 8);
+
+        assertThat(kindsDuring(ofSeconds(20))).doesNotContain("queue_instances_failing");
+        assertThat(kindsDuring(ofSeconds(20))).contains("queue_instances_failing");
     }
 
     private void refusePoison(List<Endpoint> endpoints) {

@@ -43,7 +43,7 @@ final class Retries {
         return dice.rarely()
                 ? new Unpark(dice.pick(World.INSTANCES), dice.pick(BOUNDS), dice.below(3))
                 : dice.below(4) == 0
-                        ? new MarkPassed(dice.pick(World.INSTANCES))
+                        ? new MarkFailing(dice.pick(World.INSTANCES), dice.below(3) > 0)
                         : new RetryQueue(dice.pick(SCHEDULES));
     }
 
@@ -68,7 +68,7 @@ final class Retries {
         }
     }
 
-    record MarkPassed(String name) implements Operation {
+    record MarkFailing(String name, boolean fails) implements Operation {
         @Override
         public <T> String on(Side<T> side) {
             ItemRetries retries = side.store.extension(ItemRetries.class).orElseThrow();
@@ -76,7 +76,7 @@ final class Retries {
             side.store
                     .claims()
                     .line(World.QUEUE, spec.tenant(), spec.id())
-                    .ifPresent(line -> retries.markPassed(List.of(line.no())));
+                    .ifPresent(line -> retries.markFailing(List.of(line.no()), fails));
             return failing(retries);
         }
     }
@@ -122,12 +122,8 @@ final class Retries {
     private static String failing(ItemRetries retries) {
         return "failing "
                 + sorted(retries.failing(World.QUEUE).stream()
-                        .map(one -> List.of(
-                                one.instance().tenant(),
-                                one.instance().id(),
-                                one.items(),
-                                one.deliveries(),
-                                one.cause())))
+                        .map(one ->
+                                List.of(one.instance().tenant(), one.instance().id(), one.items(), one.cause())))
                 + " of " + retries.countActive(World.QUEUE, ALL);
     }
 

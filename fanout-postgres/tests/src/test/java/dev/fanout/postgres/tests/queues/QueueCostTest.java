@@ -136,10 +136,17 @@ class QueueCostTest {
             node.append("order", 1);
             node.awaitItems(failing + healthy);
             Queue queue = node.fanout.queue("jobs0");
-            queue.fail(queue.claim(failing, Duration.ofMinutes(1)), "refused");
+            List<Queue.Item> failed = queue.claim(failing, Duration.ofMinutes(1));
+            queue.fail(failed, "refused");
             node.fanout.close();
             ItemRetries retries =
                     PostgresStore.of(node.pool).extension(ItemRetries.class).orElseThrow();
+            for (Queue.Item item : failed) {
+                PostgresStore.of(node.pool)
+                        .claims()
+                        .line("jobs0", item.tenant(), item.instance())
+                        .ifPresent(line -> retries.markFailing(List.of(line.no()), true));
+            }
             for (int i = -EVENTS; i < EVENTS; i++) {
                 if (i == 0) {
                     node.resetCounts();
