@@ -35,6 +35,9 @@ public final class PoolLimiter {
     /** After this long without a borrow, one call of a handler passes anyway. The holders may wait for its result. */
     private static final long MAX_STALL_NANOS = Duration.ofSeconds(30).toNanos();
 
+    private static final Comparator<Call> NEXT_TURN = Comparator.<Call>comparingInt(call -> call.handler.holders)
+            .thenComparing((one, other) -> Long.signum(one.handler.progressAt - other.handler.progressAt));
+
     private final @Nullable PoolUsage pool;
     private final Platform platform;
     private final Map<String, Handler> handlers = new HashMap<>();
@@ -215,10 +218,13 @@ public final class PoolLimiter {
         }
     }
 
-    /** The handler that holds the fewest connections goes first. If its call does not fit, no other does. */
+    /**
+     * The handler that holds the fewest connections goes first. If its call does not fit, no other does. Equal handlers take turns,
+     * or one would wait behind all calls of the others, look stalled, and take the last connection.
+     */
     private void passThoseThatFit() {
         while (!waiting.isEmpty()) {
-            Call next = Collections.min(waiting, Comparator.comparingInt(call -> call.handler.holders));
+            Call next = Collections.min(waiting, NEXT_TURN);
             if (!fits(next.handler)) {
                 return;
             }

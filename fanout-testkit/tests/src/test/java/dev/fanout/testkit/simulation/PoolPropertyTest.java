@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.Random;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -54,6 +55,30 @@ class PoolPropertyTest {
                 app.pass(random.nextLong(2 * SECOND));
             }
             assertThat(app.longestRequestWait()).isLessThanOrEqualTo(Duration.ofMillis((long) size * QUERY_MILLIS));
+        }
+    }
+
+    /** The calls need 64 seconds. A handler that got no turn for 30 would take the last connection, which each call needs. */
+    @Test
+    void handlers_take_turns_when_their_calls_queue_for_long() {
+        try (PooledApplication app = new PooledApplication(1, 4)) {
+            for (int i = 0; i < 12; i++) {
+                int before = 10 * i;
+                app.handler(Kind.PLAIN, 16, () -> {
+                    app.sleep(before);
+                    app.withConnection(() -> {
+                        app.sleep(1_000);
+                        app.query(QUERY_MILLIS);
+                    });
+                });
+            }
+            app.start(Settings.defaults(), 1);
+            app.every(100, () -> app.requests(1, QUERY_MILLIS));
+
+            app.append(16);
+
+            app.assertDrainsWithin(70 * SECOND);
+            assertThat(app.longestRequestWait()).isLessThanOrEqualTo(Duration.ofMillis(4L * QUERY_MILLIS));
         }
     }
 
