@@ -105,10 +105,6 @@ begin
 ${migrations}
 $fanout_migrations$;
                 -- The objects must belong to the tables' owner. A function would otherwise fail once this role loses its membership.
-                -- Running the migrations as that owner would fail for the objects that it does not own yet.
-                if pg_catalog.current_setting('fanout.upgrading_role', true) <> '' then
-                    perform pg_catalog.set_config('role', pg_catalog.current_setting('fanout.upgrading_role'), true);
-                end if;
                 select pg_catalog.string_agg(m.remedy, ' ') into v_remedy
                   from (${misowned}
                        ) m
@@ -118,6 +114,10 @@ $fanout_migrations$;
                 exception when insufficient_privilege then
                     null; -- the doctor reports the owners
                 end;
+                -- The script's head may have switched to the tables' owner.
+                if pg_catalog.current_setting('fanout.upgrading_role', true) <> '' then
+                    perform pg_catalog.set_config('role', pg_catalog.current_setting('fanout.upgrading_role'), true);
+                end if;
                 return;
             exception
                 when lock_not_available or deadlock_detected then
@@ -126,6 +126,9 @@ $fanout_migrations$;
                         v_order := v_relation || pg_catalog.array_remove(v_order, v_relation);
                     end if;
                     v_names := 'overlapping transactions use ' || coalesce(v_relation::text, 'its tables');
+                when insufficient_privilege then
+                    raise using errcode = sqlstate, message = sqlerrm,
+                        hint = 'If an earlier upgrade has left that object to another role, upgrade as that role or as a superuser.';
                 when others then
                     -- Drops the error's context, which quotes all migrations.
                     raise using errcode = sqlstate, message = sqlerrm;

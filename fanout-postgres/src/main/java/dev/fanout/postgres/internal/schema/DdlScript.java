@@ -71,7 +71,10 @@ public final class DdlScript {
             throw new IllegalArgumentException("unknown schema version " + from + ": this release knows " + versions
                     + "; for a new schema use PostgresStore.script()");
         }
-        return statements.text("script/upgrade-head.sql").replace("${from}", from)
+        return statements
+                        .text("script/upgrade-head.sql")
+                        .replace("${from}", from)
+                        .replace("${misowned}", misownedObjects())
                 + online(versions.indexOf(from) + 1, LOCK_PATIENCE, "warning");
     }
 
@@ -91,9 +94,13 @@ public final class DdlScript {
                 .replace("${altered}", locks.altered())
                 .replace("${extended}", locks.extended())
                 .replace("${patience}", Long.toString(patience.toSeconds()))
-                .replace("${misowned}", KnownMigrations.misownedObjects(statements.get("schema/misowned-objects")))
+                .replace("${misowned}", misownedObjects())
                 .replace("${level}", blockerLevel)
                 .replace("${migrations}", migrations(from));
+    }
+
+    private String misownedObjects() {
+        return KnownMigrations.misownedObjects(statements.get("schema/misowned-objects"));
     }
 
     /** Returns the migrations from an index on, each followed by its history row. */
