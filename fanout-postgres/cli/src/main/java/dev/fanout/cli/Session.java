@@ -5,9 +5,11 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Children;
 import dev.fanout.Fanout;
 import dev.fanout.LagLimits;
+import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.postgres.MigrationMode;
 import dev.fanout.postgres.PostgresStore;
+import dev.fanout.spi.Declaration;
 import java.net.UnknownHostException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -29,6 +31,8 @@ final class Session implements AutoCloseable {
 
     /** The store's refusal of an old schema. Its remedy names Java methods, so this class replaces it. */
     private static final Pattern BEHIND = Pattern.compile("has (\\d+) of the (\\d+) migrations");
+
+    private static final String LOCK_NOT_AVAILABLE = "55P03";
 
     private final RootCommand options;
     private final Map<String, String> environment;
@@ -119,18 +123,26 @@ final class Session implements AutoCloseable {
 
     /** As {@link #fanout()}. The limits apply only if this call opens the engine. */
     Fanout<Connection> fanout(LagLimits limits) {
-        return fanout != null ? fanout : open(PostgresStore.Builder::administrative, limits);
+        return fanout != null ? fanout : open(limits);
     }
 
-    /** Creates or upgrades the schema. */
+    /** Creates or upgrades the schema. Opens the store without an engine, whose build() returns before a slow upgrade ends. */
     void migrate() {
-        // build() returns if the connection is lost during the migration. The first call then fails.
-        open(store -> store.migration(MigrationMode.MIGRATE), LagLimits.defaults())
-                .children()
-                .list();
+        Declaration nothing = new Declaration(List.of(), List.of(), new LazyCodec(), Settings.defaults());
+        try (PostgresStore store = store(builder -> builder.migration(MigrationMode.MIGRATE))) {
+            try {
+                store.open(nothing);
+            } catch (StartRefusedException e) {
+                if (!(e.getCause() instanceof SQLException sql && LOCK_NOT_AVAILABLE.equals(sql.getSQLState()))) {
+                    throw e;
+                }
+                // An engine also makes two attempts to get the locks.
+                store.open(nothing);
+            }
+        }
     }
 
-    private Fanout<Connection> open(UnaryOperator<PostgresStore.Builder> mode, LagLimits limits) {
+    private PostgresStore store(UnaryOperator<PostgresStore.Builder> mode) {
         HikariDataSource connections = new HikariDataSource();
         pool = connections;
         PostgresStore.Builder store =
@@ -141,8 +153,12 @@ final class Session implements AutoCloseable {
         connections.setMinimumIdle(0);
         connections.setConnectionTimeout(Math.max(10, dataSource().getLoginTimeout()) * 1000L);
         connections.setInitializationFailTimeout(-1);
+        return store.direct(dataSource()).build();
+    }
+
+    private Fanout<Connection> open(LagLimits limits) {
         try {
-            fanout = Fanout.builder(store.direct(dataSource()).build())
+            fanout = Fanout.builder(store(PostgresStore.Builder::administrative))
                     .codec(new LazyCodec())
                     .lagLimits(limits)
                     .build();
