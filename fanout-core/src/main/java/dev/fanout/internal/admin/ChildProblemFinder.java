@@ -186,14 +186,15 @@ final class ChildProblemFinder {
                         summary,
                         "stream " + stream.name() + " has "
                                 + stream.currentSet().size() + " partitions by entity",
-                        "Repartition the stream to one partition" + rebuild))
+                        "Run `fanout repartition " + stream.name() + " 1`" + rebuild))
                 .or(() -> child.sum(Status.Child::parked) == 0
                         ? Optional.empty()
                         : Optional.of(ProblemKind.ORDER_NOT_STRICT.problem(
                                 name,
                                 summary,
                                 "other entities pass those that were parked without the option",
-                                "Requeue or discard the parked events" + rebuild)));
+                                "Requeue or discard the events that `fanout parked list " + name + "` shows"
+                                        + rebuild)));
     }
 
     /** Returns the event that holds a rebuild, or has failed last. */
@@ -295,10 +296,8 @@ final class ChildProblemFinder {
                     ProblemKind.THROTTLED,
                     "is throttled to " + limit.get().rate(),
                     "events wait for the rate limit of " + target,
-                    "No action is needed while the lag is acceptable. To raise the limit, run `fanout rate set "
-                            + target.child() + " RATE"
-                            + (target.scope() == RateLimits.Scope.REBUILD ? " --rebuild" : "")
-                            + "`."));
+                    "No action is needed while the lag is acceptable. To double the limit, run `"
+                            + ProblemText.raiseCommand(limit.get()) + "`."));
         }
         return switch (child.lag().state()) {
             case OK -> Optional.empty();
@@ -483,10 +482,12 @@ final class ChildProblemFinder {
                         (child.attachment().paused()
                                         ? "Run `fanout resume " + child.name() + "`"
                                         : obstacle.filter(ProblemKind.THROTTLED::is)
-                                                        .isPresent()
-                                                ? "Raise the limit with `fanout rate set`"
-                                                : "Let the child catch up")
-                                + ", or declare a longer retention(..) for the stream and restart a node."));
+                                                .flatMap(found -> throttlingLimit(child))
+                                                .map(limit -> "Double the limit with `"
+                                                        + ProblemText.raiseCommand(limit) + "`")
+                                                .orElse("Let the child catch up"))
+                                + ", or declare a longer retention for stream '" + stream.name()
+                                + "' and restart a node."));
     }
 
     static boolean nearsRetention(Duration age, Duration retention, double share) {

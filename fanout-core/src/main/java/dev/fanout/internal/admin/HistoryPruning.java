@@ -68,8 +68,8 @@ public final class HistoryPruning {
         Pruned batch = store.history().prune(before, after, BATCH_SIZE);
         if (batch.events() > 0) {
             overlapping.addAll(backfills(needing));
-            overlapping.forEach(rebuild ->
-                    IncompleteRebuilds.report(store, rebuild, "its history was pruned by force during the rebuild"));
+            overlapping.forEach(rebuild -> IncompleteRebuilds.report(
+                    store, rebuild, "its history was pruned by force during the rebuild", ""));
         }
         return batch;
     }

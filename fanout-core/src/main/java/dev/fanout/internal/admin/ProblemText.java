@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.admin;
 
+import static dev.fanout.spi.internal.RemedyText.tenantOption;
+import static dev.fanout.spi.internal.RemedyText.word;
+
 import dev.fanout.EntityRef;
+import dev.fanout.Rate;
+import dev.fanout.RateLimits;
 import dev.fanout.Status;
 import dev.fanout.spi.internal.FailureFacts.FailedEvent;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.HexFormat;
 import java.util.Locale;
 
 /** Formats the numbers and commands in a problem's text. */
@@ -34,25 +37,23 @@ final class ProblemText {
         return "fanout parked discard " + (likeOption ? options + " -- " + arguments : arguments + " " + options);
     }
 
+    /** Returns the command that doubles a limit. */
+    static String raiseCommand(RateLimits.Limit limit) {
+        Rate rate = new Rate(
+                Math.min(2 * limit.rate().events(), 1_000_000_000), limit.rate().period());
+        return "fanout rate set " + limit.target().child() + " " + rate
+                + (limit.target().scope() == RateLimits.Scope.REBUILD ? " --rebuild" : "");
+    }
+
     /** Names the commands that give up an entity's event in an instance of a queue. */
     static String queueDiscardRemedy(String queue, String instance, EntityRef entity) {
         String arguments =
                 tenantOption(entity) + (instance.startsWith("-") ? " -- " : " ") + word(queue) + " " + word(instance);
         return "An item that keeps failing becomes dead. List the dead items with `fanout queue dead" + arguments
                 + "`, and delete them all with `fanout queue discard" + arguments + "`, or some with Queue.discard."
-                + " If the instance's filter has parked the event, use `fanout parked discard` with --instance.";
-    }
-
-    private static String tenantOption(EntityRef entity) {
-        return entity.tenant().equals(EntityRef.DEFAULT_TENANT) ? "" : " --tenant=" + word(entity.tenant());
-    }
-
-    /** Also escapes a backtick, which would end the command within a remedy. */
-    private static String word(String value) {
-        if (value.matches("[^`\\p{C}\\p{Zl}\\p{Zp}]+")) {
-            return value.matches("[\\w@%+:,./-]+") ? value : "'" + value.replace("'", "'\\''") + "'";
-        }
-        return "$'" + HexFormat.of().withPrefix("\\x").formatHex(value.getBytes(StandardCharsets.UTF_8)) + "'";
+                + " If the instance's filter has parked the event, run `fanout parked discard --instance="
+                + word(instance) + tenantOption(entity) + " -- " + queue + " " + word(entity.type()) + " "
+                + word(entity.id()) + "`.";
     }
 
     static String duration(Duration duration) {

@@ -10,6 +10,7 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.Inclusions;
 import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.spi.internal.RemedyText;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +66,7 @@ public final class OutdatedRoutes {
                     if (Collections.disjoint(
                             Inclusions.roots(missed.no(), sources),
                             routes.stream().map(Layout.Stream::no).toList())) {
-                        store.distances().report(problem(missed.name(), type), ProblemKind.UNTIL_RESOLVED);
+                        store.distances().report(problem(missed.name(), type, routes), ProblemKind.UNTIL_RESOLVED);
                     }
                     return true;
                 })
@@ -74,13 +75,15 @@ public final class OutdatedRoutes {
                                 && reported.remove(List.of(missed.no(), type)));
     }
 
-    public static Problem problem(String stream, String entityType) {
+    public static Problem problem(String stream, String entityType, List<Layout.Stream> others) {
         return ProblemKind.EVENTS_NOT_ROUTED.problem(
                 stream,
                 "stream '" + stream + "' lacks events of the entity type '" + entityType + "', which another process"
                         + " appended only to other streams. A rebuild does not replay them",
-                "If its children need them, declare the stream with including(..) those streams, and rebuild the children."
-                        + " If the process selects its streams with publish(..), nothing is wrong. Then run"
-                        + " `fanout resolve events_not_routed " + stream + "`.");
+                "If its children need them, "
+                        + RemedyText.including(
+                                stream, others.stream().map(Layout.Stream::name).toList())
+                        + ", and rebuild the children. Afterwards, or at once if the process selects its streams on purpose,"
+                        + " run `fanout resolve events_not_routed " + stream + "`.");
     }
 }

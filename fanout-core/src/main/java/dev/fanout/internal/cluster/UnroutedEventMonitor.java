@@ -84,7 +84,7 @@ final class UnroutedEventMonitor {
                 .map(Layout.Stream::name)
                 .toList();
         if (!others.isEmpty()) {
-            IncompleteRebuilds.reportWidened(store, child, others);
+            IncompleteRebuilds.reportWidened(store, child, own, others);
         }
     }
 
@@ -116,7 +116,8 @@ final class UnroutedEventMonitor {
                                 probes.hasUnroutedEntities(partition, from, to, Set.of(type), own.no(), since))
                         .isPresent()
                 && !Inclusions.roots(own.no(), Inclusions.sources(store)).contains(partition.stream())) {
-            store.distances().report(OutdatedRoutes.problem(own.name(), type), ProblemKind.UNTIL_RESOLVED);
+            var others = layout.stream(partition.stream()).stream().toList();
+            store.distances().report(OutdatedRoutes.problem(own.name(), type, others), ProblemKind.UNTIL_RESOLVED);
             return true;
         }
         return false;

@@ -44,10 +44,8 @@ final class EmptiedSchemaRecovery {
             // The first refusal may have met a cleaner that empties one table at a time.
             if (++refusals > 1) {
                 String cause = String.valueOf(refused.getMessage());
-                store.distances()
-                        .report(
-                                ProblemKind.TABLES_EMPTIED.problem("recovery", cause, "Restore or empty all tables."),
-                                reportValidity);
+                String remedy = "Restore the database from a backup. In a test, empty all of fanout's tables together.";
+                store.distances().report(ProblemKind.TABLES_EMPTIED.problem("recovery", cause, remedy), reportValidity);
             }
         }
         unfinished = false;

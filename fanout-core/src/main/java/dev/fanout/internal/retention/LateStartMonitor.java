@@ -82,6 +82,7 @@ public final class LateStartMonitor {
                 child,
                 "the child is declared fromBeginning(), but has not received the oldest events: retention had removed"
                         + " them, or it or a child upstream was attached at the tail",
-                "rebuild the child; if it does not need those events, remove fromBeginning() from its declaration");
+                "run `fanout rebuild " + child
+                        + "`; if the child does not need those events, remove fromBeginning() from its declaration");
     }
 }

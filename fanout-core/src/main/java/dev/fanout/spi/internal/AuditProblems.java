@@ -36,14 +36,14 @@ public final class AuditProblems {
                         "Correct the cause, and check that the expected values are right. "
                                 + (audit.repairable()
                                         ? "Then run `fanout audit repair " + name
-                                                + " --max N` with a sufficient cap, or correct the store in another way."
+                                                + "`, which asks you to confirm the number of entries, or correct the store in another way."
                                         : correction(audit)))));
         if (audit.state() == State.STOPPED) {
             problems.add(ProblemKind.AUDIT_STOPPED.problem(
                     name,
                     "no node has run the audit for over a minute",
                     "Start a node that declares it. If it was removed from the code, run `fanout audit remove " + name
-                            + "` or call audits().remove(..)."));
+                            + "`."));
             return problems;
         }
         audit.error()
@@ -72,15 +72,15 @@ public final class AuditProblems {
             problems.add(ProblemKind.AUDIT_PARTIAL.problem(
                     name,
                     "the audit cannot detect every fault: " + limitations,
-                    "Remove the limitation, or accept it with Audit.allowPartial(true) or the property fanout.audits."
-                            + name + ".allow-partial=true."));
+                    "Remove the limitation, or accept it with Audit.allowPartial(true) or the property "
+                            + RemedyText.property("fanout.audits", name) + ".allow-partial=true."));
         }
         return problems;
     }
 
     private static String correction(Summary audit) {
         String first = audit.repairable()
-                ? "Then run `fanout audit repair " + audit.name() + " --max N`"
+                ? "Then run `fanout audit repair " + audit.name() + "`"
                 : "The audit only reads this store, so correct the entries yourself";
         return first + (audit.shadow() ? "." : ", or rebuild the child.");
     }

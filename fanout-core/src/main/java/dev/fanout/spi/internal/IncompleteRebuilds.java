@@ -22,30 +22,33 @@ public final class IncompleteRebuilds {
         return generation == 0 ? child : Attachment.copyOf(child, generation);
     }
 
-    /** Reports the generation that a rebuild is filling. */
-    public static void report(Store<?> store, Rebuilding rebuild, String reason) {
+    /** Reports the generation that a rebuild is filling. {@code inclusion} can supply the events, unless it is empty. */
+    public static void report(Store<?> store, Rebuilding rebuild, String reason, String inclusion) {
+        String subject = subject(rebuild.child(), rebuild.generation());
         Problem problem = ProblemKind.REBUILD_INCOMPLETE.problem(
-                subject(rebuild.child(), rebuild.generation()),
+                subject,
                 "the rebuilt store may lack data: " + reason,
-                "If the events went to other streams, declare the child's stream with including(..) those"
-                        + " (fanout.streams.NAME.including in Spring). If they were pruned, append the entities' current"
-                        + " state, for example with importBaseline, under a new event type, which handlers with side"
-                        + " effects ignore. Then rebuild " + rebuild.child() + " again."
-                        + " If the child needs none of the missing events, as when you published them to another stream on"
-                        + " purpose, call fanout.resolve(kind, subject).");
+                (inclusion.isEmpty() ? "Append" : "To get the events, " + inclusion + ". If they were pruned, append")
+                        + " the entities' current state, for example with importBaseline, under a new event type, which"
+                        + " handlers with side effects ignore." + rebuildOrAccept(rebuild.child(), subject));
         store.distances().report(problem, ProblemKind.UNTIL_RESOLVED);
     }
 
     /** Reports a child whose stream has gained the events of others after its backfill. */
-    public static void reportWidened(Store<?> store, Attachment child, List<String> streams) {
+    public static void reportWidened(Store<?> store, Attachment child, String own, List<String> streams) {
+        String subject = subject(child.child(), child.generation());
         Problem problem = ProblemKind.REBUILD_INCOMPLETE.problem(
-                subject(child.child(), child.generation()),
+                subject,
                 "the child lacks the earlier events of the streams " + streams
                         + ", because it had its backfill before its stream got those",
-                "Rebuild " + child.child()
-                        + ", with its stream including(..) those. If the child needs none of those events,"
-                        + " call fanout.resolve(kind, subject).");
+                "Unless it is declared already, " + RemedyText.including(own, streams) + "."
+                        + rebuildOrAccept(child.child(), subject));
         store.distances().report(problem, ProblemKind.UNTIL_RESOLVED);
+    }
+
+    private static String rebuildOrAccept(String child, String subject) {
+        return " Then run `fanout rebuild " + child + "`. If the child needs none of the missing events, run"
+                + " `fanout resolve rebuild_incomplete " + subject + "` instead.";
     }
 
     /** Ends the report of a generation that was emptied or dropped. */

@@ -25,13 +25,14 @@ public final class RebuildProblems {
     public static Problem storeEmptied(String attachment) {
         // Readers do not use a generation before its switch.
         boolean serving = !attachment.contains("@");
+        String child = attachment.replaceFirst("@.*", "");
         return ProblemKind.STORE_EMPTIED.problem(
                 serving,
                 attachment,
                 "the derived store was emptied, recreated or replaced, so it lacks events that were applied",
                 serving
-                        ? "Rebuild the child. If it is being rebuilt in place, rebuild it again."
-                        : "Cancel the rebuild, and start it again.");
+                        ? "Run `fanout rebuild " + child + "`. After a running rebuild in place, run it again."
+                        : "Run `fanout rebuild --cancel " + child + "`, and start the rebuild again.");
     }
 
     /** Returns the problem of a rebuild in place that cannot empty the derived store. */
@@ -53,8 +54,10 @@ public final class RebuildProblems {
                 child,
                 cause,
                 cause.startsWith(WRONG_GENERATION)
-                        ? "Let a running deploy finish. If this remains, cancel the rebuild and start it again."
-                        : "Fix the cause and requeue the parked entities, cancel the rebuild, or force the switch.");
+                        ? "Let a running deploy finish. If this remains, run `fanout rebuild --cancel " + child
+                                + "`, and start the rebuild again."
+                        : "Fix the cause and requeue the parked entities, cancel the rebuild with `fanout rebuild --cancel "
+                                + child + "`, or force the switch with `fanout rebuild --force-switch " + child + "`.");
     }
 
     /**

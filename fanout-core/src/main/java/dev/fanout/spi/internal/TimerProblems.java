@@ -34,8 +34,9 @@ public final class TimerProblems {
                 subject(new Timers.Key(entity.tenant(), key)),
                 "timer '" + key + "' of " + entity + " could not fire in " + attempts + " attempt(s)",
                 cause,
-                "Fix the cause; fanout keeps retrying. To give up, run `fanout cancel-timer`. The view timers lists all"
-                        + " refused timers.");
+                "Fix the cause; fanout keeps retrying. To give up, run `fanout cancel-timer"
+                        + RemedyText.tenantOption(entity) + " " + RemedyText.argument(key)
+                        + "`. The view timers lists all refused timers.");
     }
 
     /** Describes the timer that has been due for the longest time. */
@@ -62,7 +63,7 @@ public final class TimerProblems {
                                 + " was deleted; the log names every dropped timer",
                         "Cancel an entity's timers when you delete it. Schedule an event that must follow a deletion"
                                 + " on another entity. Then run `fanout resolve timer_dropped "
-                                + timer.entity().type() + "`."))
+                                + RemedyText.argument(timer.entity().type()) + "`."))
                 .toList();
     }
 
@@ -72,9 +73,9 @@ public final class TimerProblems {
                 child,
                 "a rebuild ignored the child's calls to schedule or cancel timers, and the child may not have received"
                         + " those events before: timers may be missing, or may still be waiting",
-                "Schedule and cancel the timers from your own data, then call fanout.resolve(kind, subject). Or rebuild "
-                        + child + " with SIDE_EFFECTS, which also repeats its emails and sets fired or cancelled timers"
-                        + " again, so that they fire anew.");
+                "Schedule and cancel the timers from your own data, then run `fanout resolve timer_skipped " + child
+                        + "`. Or run `fanout rebuild " + child + " --side-effects`, which also repeats its"
+                        + " emails and sets fired or cancelled timers again, so that they fire anew.");
     }
 
     private static String subject(Timers.Key key) {

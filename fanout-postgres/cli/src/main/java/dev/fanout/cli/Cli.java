@@ -52,7 +52,7 @@ final class Cli {
         }
     }
 
-    private static CommandLine parser(RootCommand options) {
+    static CommandLine parser(RootCommand options) {
         return new CommandLine(options)
                 .registerConverter(Duration.class, Durations::parse)
                 .registerConverter(Rate.class, Cli::parseRate)

@@ -152,9 +152,9 @@ final class ProblemReport {
             return remedy;
         }
         String option = " --schema=" + Text.shellWord(session.schema());
-        // The arguments of an event's discard may follow "--".
+        // The arguments of these commands may follow "--".
         return remedy.replaceAll(
-                "`fanout (parked discard(?= [^`]*--event-version)|[^`]+(?=`))",
+                "`fanout (parked discard(?= [^`]*--event-version)|(cancel-timer|resolve)(?=[^`]* -- )|[^`]+(?=`))",
                 "$0" + Matcher.quoteReplacement(option));
     }
 

@@ -56,7 +56,9 @@ class DiscardQueueItemTest {
             for (String id : List.of("dead", "failing")) {
                 assertThatIllegalArgumentException()
                         .isThrownBy(() -> node.children().discardEvent("work", order(id), 1, TIMEOUT))
-                        .withMessageContaining("`fanout " + command + "`");
+                        .withMessageContaining("`fanout " + command + "`")
+                        .withMessageContaining(
+                                "`fanout parked discard --instance=billing --tenant=acme -- work order " + id + "`");
                 assertThat(run(database, "parked discard --tenant=acme --event-version 1 work order " + id)
                                 .exits(4)
                                 .err())

@@ -117,6 +117,11 @@ class DocumentChildrenTest {
                             ChildSpec.<Connection>named("below").of("copy").selfGated(new Sink()))
                     .forEach(node.fanout.children()::attach);
             assertThat(reported(node, "document_child")).isEqualTo("below, plain, queue");
+            assertThat(Node.rows(database, "select kind, remedy from fanout.document_problems")
+                            .get("document_child"))
+                    .contains(
+                            "`fanout rebuild below`, `fanout rebuild plain`",
+                            "partialChildren(\"below\", \"plain\", \"queue\")");
 
             node.fanout.rebuilds().start("plain");
             node.fanout.rebuilds().start("below");

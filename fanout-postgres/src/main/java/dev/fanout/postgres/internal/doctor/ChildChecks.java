@@ -129,7 +129,7 @@ final class ChildChecks {
                         severity(ProblemKind.RETENTION_NEAR),
                         subject + " has an unread record that is " + Report.format(unread.age()) + " old, and stream "
                                 + unread.stream() + " keeps records for " + Report.format(unread.retention()) + ".",
-                        "Declare a longer retention(..) for the stream and restart a node, or let the child catch up:",
+                        "Declare a longer retention for that stream and restart a node, or let the child catch up:",
                         nextStep(unread, report));
             }
         }

@@ -15,6 +15,7 @@ import dev.fanout.spi.Declaration;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.internal.EmptiedSchemas;
 import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.spi.internal.RemedyText;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -208,7 +209,7 @@ public final class EmptiedSchema implements EmptiedSchemas {
                 name(),
                 "schema " + name() + " has lost " + what,
                 "Restore the database from a backup. Or rebuild the children, and run `fanout resolve data_lost "
-                        + name() + "`.");
+                        + RemedyText.argument(name()) + "`.");
         try (NamedStatement call = context.prepare(connection, "cluster/report-problem")) {
             call.set("kind", loss.kind())
                     .set("subject", loss.subject())

@@ -268,6 +268,7 @@ class RateLimitTest extends VirtualScene {
                 .satisfies(problem -> {
                     assertThat(problem.kind()).isEqualTo("throttled");
                     assertThat(problem.summary()).contains("partner is throttled to 2/min");
+                    assertThat(problem.remedy()).contains("`fanout rate set partner 4/min`");
                 });
         assertThat(node.status().children())
                 .allMatch(partition -> partition.failure().isEmpty());

@@ -2,6 +2,7 @@
 package dev.fanout.documents.internal.analysis;
 
 import dev.fanout.documents.internal.definition.Definition;
+import dev.fanout.spi.internal.RemedyText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -54,12 +55,12 @@ final class Remedies {
             java.append(".unwatched(" + literals(unwatched) + ")");
             properties.add("unwatched=" + list(definition.unwatched, unwatched));
         }
-        String name = definition.name.contains(".") ? "[" + definition.name + "]" : "." + definition.name;
+        String prefix = RemedyText.property("fanout.documents", definition.name);
         return "add `" + java + "` to the definition"
                 + (definition.loader != null
                         ? ""
                         : properties.stream()
-                                .map(property -> "`fanout.documents" + name + "." + escaped(property) + "`")
+                                .map(property -> "`" + prefix + "." + escaped(property) + "`")
                                 .collect(Collectors.joining(" ", ", or in Spring Boot set ", "")));
     }
 

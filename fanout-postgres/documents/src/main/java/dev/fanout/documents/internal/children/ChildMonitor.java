@@ -6,6 +6,7 @@ import dev.fanout.Status;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.spi.internal.RemedyText;
 import dev.fanout.spi.internal.engine.EngineAccess;
 import java.util.List;
 import java.util.Optional;
@@ -70,15 +71,20 @@ public final class ChildMonitor {
         Optional<Status.Problem> late = names(children, this::lacksDocuments)
                 .map(names -> warning(
                         ProblemKind.DOCUMENT_CHILD,
-                        "children have not received the documents from before they, or a child upstream, were attached: "
-                                + names,
-                        "Run `fanout rebuild CHILD`. If that is refused, as for a queue, call republish(), which"
+                        "children have not received the documents from before they, or a child upstream, were attached: ",
+                        names,
+                        "Run "
+                                + list(names.stream()
+                                        .map(name -> "`fanout rebuild " + name + "`")
+                                        .toList())
+                                + ". If that is refused, as for a queue, call republish(), which"
                                 + " sends all documents to every child again."));
         Optional<Status.Problem> filtered = names(children, child -> child.canKeepStaleDocuments(context.name()))
                 .map(names -> warning(
                         ProblemKind.DOCUMENT_FILTER,
                         "children have a filter that can reject a document's update or deletion, which leaves the old document"
-                                + " in their stores: " + names,
+                                + " in their stores: ",
+                        names,
                         "Remove the filter and rebuild the store. Put the condition into the query, or let the projection"
                                 + " delete a document that does not match."));
         return Stream.concat(late.stream(), filtered.stream()).toList();
@@ -96,21 +102,25 @@ public final class ChildMonitor {
                         .get(0);
     }
 
-    private static Optional<String> names(List<AttachedChild> children, Predicate<AttachedChild> affected) {
+    private static Optional<List<String>> names(List<AttachedChild> children, Predicate<AttachedChild> affected) {
         List<String> names =
                 children.stream().filter(affected).map(AttachedChild::name).toList();
-        if (names.size() > MAX_NAMES) {
-            return Optional.of(
-                    String.join(", ", names.subList(0, MAX_NAMES)) + " and " + (names.size() - MAX_NAMES) + " more");
-        }
-        return names.isEmpty() ? Optional.empty() : Optional.of(String.join(", ", names));
+        return names.isEmpty() ? Optional.empty() : Optional.of(names);
     }
 
-    private Status.Problem warning(ProblemKind kind, String cause, String remedy) {
+    private static String list(List<String> items) {
+        return items.size() > MAX_NAMES
+                ? String.join(", ", items.subList(0, MAX_NAMES)) + " and " + (items.size() - MAX_NAMES) + " more"
+                : String.join(", ", items);
+    }
+
+    private Status.Problem warning(ProblemKind kind, String cause, List<String> names, String remedy) {
+        List<String> shown = names.stream().limit(MAX_NAMES).toList();
         return kind.problem(
                 context.name(),
-                cause,
-                remedy + " To accept this, name the child in Documents.partialChildren(..) or fanout.documents."
-                        + context.name() + ".partial-children.");
+                cause + list(names),
+                remedy + " To accept this, add `partialChildren(\"" + String.join("\", \"", shown)
+                        + "\")` to the definition (in Spring Boot, add " + String.join(",", shown) + " to "
+                        + RemedyText.property("fanout.documents", context.name()) + ".partial-children).");
     }
 }

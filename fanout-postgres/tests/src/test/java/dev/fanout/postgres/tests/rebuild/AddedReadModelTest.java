@@ -223,7 +223,7 @@ class AddedReadModelTest {
         Fanout<Connection> fanout = deploy(stream -> stream.entities("order", "customer"), child -> child);
         append(fanout, "o1");
         rebuild(fanout);
-        assertThat(problems(fanout)).contains("rebuild_incomplete", "including(..)");
+        assertThat(problems(fanout)).contains("rebuild_incomplete", "including(\"customers\"");
 
         importCustomer(fanout);
         rebuild(fanout);

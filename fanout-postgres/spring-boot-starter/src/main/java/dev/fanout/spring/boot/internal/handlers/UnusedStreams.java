@@ -6,6 +6,7 @@ import dev.fanout.FanoutException;
 import dev.fanout.Inspector;
 import dev.fanout.Status.Problem;
 import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.spi.internal.RemedyText;
 import dev.fanout.spring.boot.internal.StatusWarnings;
 import java.util.Comparator;
 import java.util.Locale;
@@ -65,7 +66,7 @@ final class UnusedStreams {
     }
 
     private static String prefix(String stream) {
-        return "fanout.streams" + (stream.matches("[\\w-]+") ? "." + stream : "[" + stream + "]");
+        return RemedyText.property("fanout.streams", stream);
     }
 
     /** Returns the share of letter pairs that two names have in common. */
