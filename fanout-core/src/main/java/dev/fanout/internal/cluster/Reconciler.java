@@ -408,7 +408,10 @@ public final class Reconciler implements Worker, LeaseGuard {
         }
         running.remove(one.lease.resource());
         if (one.lost && !one.over) {
-            if (!databaseOutageTracker.anySince(one.outagesOver)) {
+            // A new inclusion or tenant stream frees its lane on purpose, to restart the relay.
+            boolean freed =
+                    one.job.of() instanceof Resource.LaneResource<?> && membership.isSafe(one.lease.node(), one.term);
+            if (!freed && !databaseOutageTracker.anySince(one.outagesOver)) {
                 lost++;
             }
             LOG.debug("lease lost resource={} token={}", one.lease.resource(), one.lease.token());
