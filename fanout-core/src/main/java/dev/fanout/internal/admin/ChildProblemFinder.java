@@ -47,6 +47,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.ToLongFunction;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -336,11 +337,30 @@ final class ChildProblemFinder {
                     + " must implement Generations.";
         } else {
             cause = ProblemKind.UNDECLARED;
-            remedy = live.isEmpty()
-                    ? "Start the application."
-                    : "Start a node that declares it. If it is obsolete, run `fanout detach " + child.name() + "`.";
+            remedy = live.isEmpty() ? "Start the application." : undeclaredRemedy(child);
         }
         return child.delayed(ProblemKind.UNOWNED, "has no node", cause, remedy);
+    }
+
+    /** Only the operator knows whether the child was renamed. Its new name would be that of a later child of its stream. */
+    private String undeclaredRemedy(Subject child) {
+        Attachment old = child.attachment();
+        String detachNew = survey.layout().attachments().stream()
+                .filter(other -> other.stream() == old.stream() && other.no() > old.no())
+                .map(Attachment::child)
+                .filter(name -> live.stream().anyMatch(node -> Announcements.canRun(node, name)))
+                .map(name -> "`fanout detach " + name + "` if that is " + name)
+                .collect(Collectors.joining(", or "));
+        // A detached queue keeps its instances, and with them its name.
+        String target = old.kind().equals(ChildSpec.Kind.QUEUE.name()) ? "a third, unused name" : "the new name";
+        long parked = child.sum(Status.Child::parked);
+        return "Start a node that declares it. If it was renamed, detach the new name"
+                + (detachNew.isEmpty() ? "" : " (" + detachNew + ")")
+                + ", and then deploy " + target + " with renamedFrom(\"" + old.declared() + "\"), or renamedFrom = \""
+                + old.declared()
+                + "\" in an annotation. The events that the new name has received then repeat. Only if it is obsolete, run `fanout detach "
+                + old.declared() + "`, which drops " + count(child.sum(Status.Child::pending), "unread event")
+                + (parked == 0 ? "" : " and " + count(parked, "parked event")) + ".";
     }
 
     /** Finds a hanging call beside which other entities are delivered, so that its failure is not current. */

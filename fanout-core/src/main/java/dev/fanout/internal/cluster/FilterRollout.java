@@ -73,7 +73,7 @@ public final class FilterRollout {
 
     private final Map<String, String> originNotes = new ConcurrentHashMap<>();
 
-    private volatile Set<String> taken = Set.of();
+    private volatile Map<String, String> taken = Map.of();
     private volatile Layout layout = new Layout(List.of(), List.of());
     private volatile List<Node> alive = List.of();
     private volatile Set<Set<String>> reviewed = Set.of();
@@ -107,8 +107,8 @@ public final class FilterRollout {
         originNotes.put(child, note);
     }
 
-    /** Returns the children whose names another service used first, whether or not it is running. */
-    Set<String> taken() {
+    /** Returns, by child, the other application that used the child's name first, whether or not it is running. */
+    Map<String, String> taken() {
         return taken;
     }
 
@@ -144,13 +144,12 @@ public final class FilterRollout {
                     .collect(Collectors.toSet());
             taken = rollouts.stream()
                     .filter(Rollout::isTaken)
-                    .map(rollout -> rollout.child)
-                    .collect(Collectors.toSet());
+                    .collect(Collectors.toMap(rollout -> rollout.child, Rollout::firstApplication));
             reviewed = advertised;
         }
     }
 
-    /** Returns the children for which this node and another live node have no event type in common. */
+    /** Returns the children for which this node and another live node have no event type in common, even after upcasting. */
     Set<String> contested() {
         return contested;
     }
@@ -243,12 +242,24 @@ public final class FilterRollout {
 
         boolean isContested() {
             return others.stream()
-                    .anyMatch(other ->
-                            rejectsAllTypesOf(own, other) && rejectsAllTypesOf(other, own) && isLive(child, other));
+                    .anyMatch(other -> rejectsAllTypesOf(own, other)
+                            && rejectsAllTypesOf(other, own)
+                            && isLive(child, other)
+                            && !isRenamed(own, other)
+                            && !isRenamed(other, own));
+        }
+
+        private boolean isRenamed(DeclaredFilter from, DeclaredFilter to) {
+            return alive.stream().anyMatch(node -> Announcements.renames(node, from.declarative(), to.declarative()));
         }
 
         boolean isTaken() {
             return others.stream().anyMatch(this::isOfFirstService);
+        }
+
+        String firstApplication() {
+            return lineage.application(
+                    others.stream().filter(this::isOfFirstService).findFirst().orElseThrow());
         }
 
         private boolean isOfOtherService(DeclaredFilter other) {

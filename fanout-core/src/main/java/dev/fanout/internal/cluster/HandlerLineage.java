@@ -16,11 +16,12 @@ final class HandlerLineage {
 
     private static final String PREFIX = "origin ";
 
+    private final List<List<String>> releases;
     private final Set<String> known = new HashSet<>();
     private final Set<String> related = new HashSet<>();
 
     HandlerLineage(DeclaredFilter own, Set<String> notes) {
-        List<List<String>> releases = notes.stream()
+        releases = notes.stream()
                 .filter(note -> note.startsWith(PREFIX))
                 .map(note -> List.of(note.substring(PREFIX.length()).split(" ", 3)))
                 .toList();
@@ -37,6 +38,15 @@ final class HandlerLineage {
     /** The note is a stored format. */
     static String note(DeclaredFilter filter, String code, String application) {
         return PREFIX + filter.fingerprint() + " " + Filters.fingerprint(code) + " " + application;
+    }
+
+    /** Returns the name of an application that has declared a filter of known origin. */
+    String application(DeclaredFilter filter) {
+        return releases.stream()
+                .filter(release -> release.get(0).equals(filter.fingerprint()))
+                .map(release -> release.get(2))
+                .min(String::compareTo)
+                .orElseThrow();
     }
 
     boolean includes(DeclaredFilter filter) {

@@ -115,7 +115,11 @@ public final class HandlerMonitor {
             }
         });
         shared.forEach(name -> found.add(conflict(name, alive)));
-        filters.taken().stream().filter(name -> !shared.contains(name)).forEach(name -> found.add(taken(name)));
+        filters.taken().forEach((name, first) -> {
+            if (!shared.contains(name)) {
+                found.add(taken(name, first));
+            }
+        });
         reported.stream()
                 .filter(old -> !found.contains(old))
                 .forEach(old -> store.distances().resolve(old.kind(), old.subject()));
@@ -130,7 +134,7 @@ public final class HandlerMonitor {
                 .toList();
     }
 
-    private static Problem conflict(String name, List<Node> alive) {
+    private Problem conflict(String name, List<Node> alive) {
         Set<String> applications = advertised(name, alive).stream()
                 .map(HandlerOrigin::application)
                 .filter(application -> !application.isEmpty())
@@ -140,19 +144,23 @@ public final class HandlerMonitor {
                 "running processes" + (applications.isEmpty() ? "" : " of " + applications)
                         + " declare different handlers named '" + name
                         + "'. These share one position, so one misses events",
-                "If they are two services, rename the handler in the one that added it last, and deploy that."
-                        + " If they are two releases, finish the rollout."
-                        + (applications.isEmpty()
+                "If they are two services, give '" + name + "' another name in the one that added it last, without"
+                        + " renamedFrom, and deploy that. If they are two releases, finish the rollout."
+                        + (applications.isEmpty() && origins.containsKey(name)
                                 ? " Set spring.application.name, so that fanout can tell them apart."
                                 : ""));
     }
 
-    private static Problem taken(String name) {
+    private Problem taken(String name, String first) {
         return ProblemKind.NAME_CONFLICT.problem(
                 name,
-                "another application used this name first, for other event types. The handler stops at those events, to keep them",
-                "If they are two services, rename the handler in the one that added it last, and deploy that."
-                        + " If one replaces the other, start it once with the earlier spring.application.name.");
+                "application '" + first
+                        + "' used this name first, for other event types. The handler stops at those events, to keep them",
+                "If they are two services, give '" + name
+                        + "' another name in the later one, without renamedFrom, and deploy that."
+                        + (origins.containsKey(name)
+                                ? " If it replaces the first, start it once with spring.application.name=" + first + "."
+                                : ""));
     }
 
     private static Problem detached(String name, Layout layout) {

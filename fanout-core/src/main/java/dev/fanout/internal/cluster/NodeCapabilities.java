@@ -12,6 +12,7 @@ import dev.fanout.internal.topology.DeclaredFilter;
 import dev.fanout.internal.topology.HandlerOrigin;
 import dev.fanout.internal.topology.ProjectionCapabilities;
 import dev.fanout.internal.topology.UpstreamChain;
+import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Rebuilding;
@@ -42,6 +43,7 @@ public final class NodeCapabilities {
     private final ChildRegistry<?> childRegistry;
     private final Set<String> functions;
     private final Set<String> shadowAudits;
+    private final Upcasters upcasters;
     private final Queues queues;
     private final Map<String, UnknownEvent> withUnknownEvents = new ConcurrentHashMap<>();
     private volatile Map<String, Set<String>> withUnknownFilters = Map.of();
@@ -59,7 +61,12 @@ public final class NodeCapabilities {
      * @param functions the names of the registered instance filters
      */
     public NodeCapabilities(
-            ChildRegistry<?> childRegistry, Set<String> functions, Set<String> shadowAudits, Queues queues) {
+            ChildRegistry<?> childRegistry,
+            Set<String> functions,
+            Set<String> shadowAudits,
+            Upcasters upcasters,
+            Queues queues) {
+        this.upcasters = upcasters;
         this.shadowAudits = shadowAudits;
         this.childRegistry = childRegistry;
         this.functions = functions;
@@ -89,6 +96,7 @@ public final class NodeCapabilities {
                 .filter(ChildSpec::isStrictOrder)
                 .forEach(child -> names.add(Announcements.strictOrder(child.name())));
         shadowAudits.forEach(audit -> names.add(Announcements.audit(audit)));
+        upcasters.renames().forEach(types -> names.add(Announcements.rename(types.getKey(), types.getValue())));
         names.addAll(declaredInstances);
         names.add(Announcements.EVEN_PLACEMENT);
         proposedDelays.forEach((child, delay) -> names.add(Announcements.delay(child, delay)));

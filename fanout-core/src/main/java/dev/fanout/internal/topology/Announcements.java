@@ -40,6 +40,7 @@ import java.util.stream.Stream;
  *   <li>{@code #rate(TARGET 50/s)}: It declares this rate limit.
  *   <li>{@code #handler(name CODE FILTER application)}: It declares the handler. The application's name may be empty.
  *   <li>{@code #handler-class(name CLASS)}: It has this class in the handler.
+ *   <li>{@code #renames(old new)}: Its upcasters rename this event type. Both types are URL-encoded.
  *   <li>{@code #placement(even)}: It spreads a child's partitions evenly, if all nodes that can run the child announce this.
  *   <li>{@code #dead(node:heartbeat)}: It saw another node's heartbeat stay at this count for a lease length.
  * </ul>
@@ -48,6 +49,8 @@ public final class Announcements {
 
     /** The entry of a node that can spread a child's partitions evenly. Nodes before 0.9 place each partition alone. */
     public static final String EVEN_PLACEMENT = "#placement(even)";
+
+    private static final String RENAMES = "#renames(";
 
     private Announcements() {}
 
@@ -116,6 +119,19 @@ public final class Announcements {
 
     private static String givenUpPrefix(String child) {
         return "#given-up(" + child + " ";
+    }
+
+    public static String rename(String type, String newType) {
+        return RENAMES + URLEncoder.encode(type, StandardCharsets.UTF_8) + " "
+                + URLEncoder.encode(newType, StandardCharsets.UTF_8) + ")";
+    }
+
+    /** Returns whether a node renames a type that the first filter accepts to one that the second accepts. */
+    public static boolean renames(Node node, Filter from, Filter to) {
+        return values(node, RENAMES)
+                .map(text -> text.split(" ", 2))
+                .anyMatch(types -> from.passesType(URLDecoder.decode(types[0], StandardCharsets.UTF_8))
+                        && to.passesType(URLDecoder.decode(types[1], StandardCharsets.UTF_8)));
     }
 
     public static String dead(long node, long heartbeat) {

@@ -208,6 +208,14 @@ public final class Upcasters {
         return last;
     }
 
+    /** Returns each renamed type with the type that its events finally get. */
+    public List<Map.Entry<String, String>> renames() {
+        return bySource.keySet().stream()
+                .map(source -> Map.entry(source.type(), finalType(source.type(), source.revision())))
+                .filter(types -> !types.getKey().equals(types.getValue()))
+                .toList();
+    }
+
     private int currentRevision(String type) {
         return currentRevisions.getOrDefault(type, 1);
     }

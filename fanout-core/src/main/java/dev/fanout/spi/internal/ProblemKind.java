@@ -43,7 +43,8 @@ public enum ProblemKind {
             The child receives nothing, because no live node declares it, or the nodes have given it up, as after
             `Outcome.unknown`. The cause then names the reason.
             `FanoutListener.unowned` reports it too.
-            Remedy: Start a node that can run the child. Only if you removed the child, run `fanout detach CHILD`."""),
+            Remedy: Start a node that can run the child. If you renamed it, detach the new name and deploy `renamedFrom`.
+            Only if you removed it, run `fanout detach CHILD`, which drops its unread events."""),
     DUPLICATE_CHILD(Rule.RUNTIME_WARNING, """
             A second child has received every event too. Its name comes from an environment variable, and lacks the dashes.
             Remedy: Upgrade all nodes, run `fanout detach CHILD`, and check the target for duplicates."""),

@@ -195,19 +195,14 @@ public final class ProblemTree {
 
     /** A node that has stopped or was removed leaves no record, so its children are grouped by what they lack. */
     private Optional<Problem> sharedAbsence(Problem unowned) {
-        List<String> commands = found.stream()
-                .filter(ProblemKind::isUndeclared)
-                .limit(10)
-                .map(each -> "`fanout detach " + each.subject().replaceFirst("@[0-9]+$", "") + "`")
-                .toList();
-        return commands.size() < 2 || !ProblemKind.isUndeclared(unowned)
+        return found.stream().filter(ProblemKind::isUndeclared).count() < 2 || !ProblemKind.isUndeclared(unowned)
                 ? Optional.empty()
-                : Optional.of(NO_NODES.problem(
-                        "children",
-                        "some children have no node",
-                        "no running node declares them",
-                        "Start the nodes that declare them. If a child is obsolete, detach it, as in "
-                                + String.join(", ", commands.stream().distinct().toList()) + "."));
+                : Optional.of(
+                        NO_NODES.problem(
+                                "children",
+                                "some children have no node",
+                                "no running node declares them",
+                                "Start the nodes that declare them. If a child was renamed or is obsolete, follow its remedy in `fanout status --json`."));
     }
 
     /** Returns the problem that stops a child. */

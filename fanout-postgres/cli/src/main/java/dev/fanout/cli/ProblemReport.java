@@ -4,7 +4,6 @@ package dev.fanout.cli;
 import dev.fanout.Inspector;
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
-import dev.fanout.spi.internal.ProblemKind;
 import dev.fanout.spi.internal.ProblemTree;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -120,13 +119,7 @@ final class ProblemReport {
             case "stuck" -> session.command("doctor");
             case "late" -> session.command("watch");
             case "paused" -> session.command("resume", subject);
-            case "unowned" ->
-                hasNoNodes()
-                        ? "start the application"
-                        : ProblemKind.isUndeclared(problem)
-                                ? "start a node that declares it; if it is obsolete: "
-                                        + session.command("detach", subject)
-                                : problem.remedy();
+            case "unowned" -> hasNoNodes() ? "start the application" : inSchema(problem.remedy());
             case "store_down", "handler_failing" ->
                 "fix the cause; fanout retries, and may park an event: " + session.command("watch");
             case "parked_events" ->

@@ -59,7 +59,7 @@ final class ChildChecks {
                         severity(ProblemKind.UNOWNED),
                         "No node runs child " + child
                                 + ": no live node declares it, or the nodes have given it up, as their logs then say.",
-                        "Start a process that declares the child. If the child is obsolete, detach it, which discards its position:",
+                        "Start a process that declares the child. If it was renamed, follow the remedy in the status. Only if it is obsolete, detach it, which drops its unread events:",
                         report.command("detach", child));
             }
         }

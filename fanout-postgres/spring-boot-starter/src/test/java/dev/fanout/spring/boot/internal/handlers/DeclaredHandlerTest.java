@@ -215,6 +215,22 @@ class DeclaredHandlerTest {
     }
 
     @Test
+    void the_remedy_for_a_taken_name_gives_the_first_application() {
+        services.stop(services.start("shop", List.of(OrderMail.class)));
+        Service second = services.start("billing", List.of(InvoiceMail.class));
+        awaitProblems(second, "name_conflict");
+        assertThat(second.problems().get(0).remedy()).endsWith("start it once with spring.application.name=shop.");
+        services.stop(second);
+
+        services.stop(services.start("shop", List.of(InvoiceMail.class)));
+        Service next = services.start("billing", List.of(InvoiceMail.class));
+        next.publish(List.of(new Invoice("1")));
+
+        eventually().until(() -> next.received(InvoiceMail.class).contains(new Invoice("1")));
+        awaitProblems(next);
+    }
+
+    @Test
     void a_renamed_application_can_replace_the_event_type_of_a_handler() {
         services.stop(services.start("shop", List.of(OrderMail.class)));
         services.stop(services.start("store", List.of(OrderMail.class)));
