@@ -96,7 +96,8 @@ public interface Codec {
      *
      * <p>An object whose JSON is complete is accepted even if its class reads it back incompletely, such as a {@code Dog}
      * in a property of the concrete class {@code Animal}. Correct the class and rebuild. The first value of a property whose
-     * abstract type needs {@code @JsonTypeInfo} logs a warning.
+     * abstract type needs {@code @JsonTypeInfo} logs a warning. So does, once per enum, a constant that would arrive as
+     * another or as null. It is refused only if {@code toString()} gives it the JSON of that other constant.
      *
      * @param value the object; may be null, which is the JSON value {@code null}
      * @return one JSON document

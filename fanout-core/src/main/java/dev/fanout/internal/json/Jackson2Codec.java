@@ -12,6 +12,7 @@ import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import dev.fanout.Codec;
@@ -35,8 +36,11 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
     private final JsonFactory strict;
 
     private final Map<Type, Optional<String>> lostOnRead = new ConcurrentHashMap<>();
-    private final RoundTripCheck roundTrips =
-            new RoundTripCheck(this::write, this::decode, type -> new Jackson2DecodeCheck(mapper()).problem(type));
+    private final RoundTripCheck roundTrips = new RoundTripCheck(
+            this::write,
+            this::writeWithoutToString,
+            this::decode,
+            type -> new Jackson2DecodeCheck(mapper()).problem(type));
 
     private final RenamedPropertyCheck renames =
             new RenamedPropertyCheck(this::writeWithNulls, json -> decode(json, Map.class));
@@ -148,6 +152,16 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
 
     private String write(@Nullable Object value) {
         return write(mapper, value);
+    }
+
+    private String writeWithoutToString(Object value) {
+        try {
+            return mapper.writer()
+                    .without(SerializationFeature.WRITE_ENUMS_USING_TO_STRING)
+                    .writeValueAsString(value);
+        } catch (JsonProcessingException failure) {
+            throw JacksonExceptionRedactor.wrap("it can't be written as JSON", failure);
+        }
     }
 
     private static String write(ObjectMapper writer, @Nullable Object value) {

@@ -20,6 +20,7 @@ import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.json.JsonFactory;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.cfg.DateTimeFeature;
+import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Reads and writes with Jackson 3. Safe for use by many threads. */
@@ -34,8 +35,13 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
 
     private final Map<Type, Optional<String>> lostOnRead = new ConcurrentHashMap<>();
     private final Set<String> reported = ConcurrentHashMap.newKeySet();
-    private final RoundTripCheck roundTrips =
-            new RoundTripCheck(this::write, this::decode, type -> new Jackson3DecodeCheck(mapper()).problem(type));
+    private final RoundTripCheck roundTrips = new RoundTripCheck(
+            this::write,
+            value -> mapper().writer()
+                    .without(EnumFeature.WRITE_ENUMS_USING_TO_STRING)
+                    .writeValueAsString(value),
+            this::decode,
+            type -> new Jackson3DecodeCheck(mapper()).problem(type));
 
     private final RenamedPropertyCheck renames =
             new RenamedPropertyCheck(this::writeWithNulls, json -> decode(json, Map.class));

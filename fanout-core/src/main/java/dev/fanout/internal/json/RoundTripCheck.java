@@ -40,12 +40,13 @@ final class RoundTripCheck {
 
     RoundTripCheck(
             Function<Object, String> encoder,
+            Function<Object, String> withoutToString,
             BiFunction<String, Class<?>, @Nullable Object> decoder,
             Function<Class<?>, Optional<String>> decodeProblem) {
         this.encoder = encoder;
         this.decoder = decoder;
         this.typeInfo = new TypeInfoCheck(decodeProblem, this::decodes);
-        this.scalars = new ScalarCheck(encoder, decoder);
+        this.scalars = new ScalarCheck(encoder, withoutToString, decoder);
     }
 
     /** Adds a class that Jackson writes as a bean. Objects of other classes are not inspected. */

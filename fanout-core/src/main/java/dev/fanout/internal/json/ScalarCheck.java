@@ -20,16 +20,23 @@ final class ScalarCheck {
     private static final Map<String, String> REPLACEMENTS =
             Map.of("java.sql.Date", "LocalDate", "java.sql.Time", "LocalTime");
 
-    /** The JSON of a constant, and the other constant that it decodes to. */
-    private record Collision(String json, Enum<?> arrivesAs) {}
+    /** The JSON of a constant, what it decodes to, whether that has the same JSON, and whether toString() causes that. */
+    private record Change(String json, String arrivesAs, boolean shared, boolean refused) {}
 
     private final Function<Object, String> encoder;
+    private final Function<Object, String> withoutToString;
     private final BiFunction<String, Class<?>, @Nullable Object> decoder;
-    private final Map<Class<?>, Map<Enum<?>, Collision>> collisions = new ConcurrentHashMap<>();
-    private final Set<List<Class<?>>> seenDates = ConcurrentHashMap.newKeySet();
+    private final Map<Class<?>, Map<Enum<?>, Change>> changes = new ConcurrentHashMap<>();
+    private final Set<List<?>> seen = ConcurrentHashMap.newKeySet();
+    private final Set<Class<?>> reported = ConcurrentHashMap.newKeySet();
 
-    ScalarCheck(Function<Object, String> encoder, BiFunction<String, Class<?>, @Nullable Object> decoder) {
+    /** {@code withoutToString} encodes with {@code WRITE_ENUMS_USING_TO_STRING} disabled. */
+    ScalarCheck(
+            Function<Object, String> encoder,
+            Function<Object, String> withoutToString,
+            BiFunction<String, Class<?>, @Nullable Object> decoder) {
         this.encoder = encoder;
+        this.withoutToString = withoutToString;
         this.decoder = decoder;
     }
 
@@ -44,30 +51,46 @@ final class ScalarCheck {
 
     private void checkConstant(Enum<?> constant, Object payload, Predicate<Enum<?>> survives) {
         Class<? extends Enum<?>> type = constant.getDeclaringClass();
-        if (!collisions.containsKey(type)) {
-            collisions.put(type, findCollisions(type));
+        if (!changes.containsKey(type)) {
+            changes.put(type, findChanges(type));
         }
-        Collision collision = collisions.getOrDefault(type, Map.of()).get(constant);
-        // A property can have a format of its own.
-        if (collision != null && encoder.apply(payload).contains(collision.json()) && !survives.test(constant)) {
+        Change change = changes.getOrDefault(type, Map.of()).get(constant);
+        if (change == null
+                || !(change.refused() || seen.add(List.of(payload.getClass(), constant)))
+                // A property can have a format of its own.
+                || !encoder.apply(payload).contains(change.json())
+                || survives.test(constant)) {
+            return;
+        }
+        String problem = type.getName() + "." + constant.name() + " would arrive as " + change.arrivesAs()
+                + ", because Jackson writes " + (change.shared() ? "both" : "it") + " as " + change.json();
+        if (change.refused()) {
             throw new CodecException(
-                    type.getName() + "." + constant.name() + " would arrive as "
-                            + collision.arrivesAs().name() + ", because Jackson writes both as " + collision.json()
+                    problem
                             + ". Give only this constant a @JsonProperty with a name of its own, so that stored events stay readable",
                     null);
         }
+        if (reported.add(type)) {
+            String remedy = change.shared()
+                    ? "give each constant its own value in the enum's @JsonValue, @JsonProperty or serializer"
+                    : "let the enum's @JsonCreator or deserializer accept that value, which also repairs stored events,"
+                            + " or put @JsonValue on a method that returns what it accepts, such as name()";
+            LoggerFactory.getLogger(ScalarCheck.class).warn("{}. Unless you intend that, {}", problem, remedy);
+        }
     }
 
-    /** A creator may map a constant with JSON of its own to another one on purpose. */
-    private Map<Enum<?>, Collision> findCollisions(Class<? extends Enum<?>> type) {
-        Map<Enum<?>, Collision> found = new HashMap<>();
+    /** Decodes each constant once. An annotation or a creator may merge constants on purpose, but a label does not. */
+    private Map<Enum<?>, Change> findChanges(Class<? extends Enum<?>> type) {
+        Map<Enum<?>, Change> found = new HashMap<>();
         for (Enum<?> constant : type.getEnumConstants()) {
             try {
                 String json = encoder.apply(constant);
-                if (decoder.apply(json, type) instanceof Enum<?> other
-                        && !other.equals(constant)
-                        && encoder.apply(other).equals(json)) {
-                    found.put(constant, new Collision(json, other));
+                if (!(decoder.apply(json, type) instanceof Enum<?> other)) {
+                    found.put(constant, new Change(json, "null", false, false));
+                } else if (!other.equals(constant)) {
+                    boolean shared = encoder.apply(other).equals(json);
+                    boolean refused = shared && !withoutToString.apply(other).equals(withoutToString.apply(constant));
+                    found.put(constant, new Change(json, other.name(), shared, refused));
                 }
             } catch (RuntimeException unreadable) {
                 LoggerFactory.getLogger(ScalarCheck.class).debug("{} may be meant only for writing", type);
@@ -79,7 +102,7 @@ final class ScalarCheck {
     private void checkDate(Object value, Object payload) {
         String replacement = REPLACEMENTS.get(value.getClass().getName());
         if (replacement != null
-                && seenDates.add(List.of(payload.getClass(), value.getClass()))
+                && seen.add(List.of(payload.getClass(), value.getClass()))
                 && !encoder.apply(payload).contains("\"" + value + "\"")) {
             LoggerFactory.getLogger(ScalarCheck.class)
                     .warn(

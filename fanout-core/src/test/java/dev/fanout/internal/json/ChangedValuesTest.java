@@ -6,18 +6,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
 import dev.fanout.Codec;
 import dev.fanout.CodecException;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.sql.Date;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -46,6 +50,49 @@ class ChangedValuesTest {
             return "same";
         }
     }
+
+    enum Masked {
+        NO_FUNDS,
+        FRAUD;
+
+        @JsonValue
+        @Override
+        public String toString() {
+            return "05";
+        }
+    }
+
+    enum Carrier {
+        POST,
+        COURIER,
+        UNKNOWN;
+
+        @JsonCreator
+        static Carrier of(String name) {
+            return Arrays.stream(values())
+                    .filter(one -> one.name().equals(name))
+                    .findFirst()
+                    .orElse(UNKNOWN);
+        }
+
+        @Override
+        public String toString() {
+            return "By " + name();
+        }
+    }
+
+    enum Size {
+        SMALL;
+
+        @JsonCreator
+        static @Nullable Size of(String code) {
+            return code.equals("S") ? SMALL : null;
+        }
+    }
+
+    record Coded(Code code) {}
+
+    record Shipped(Carrier carrier) {}
 
     record Declined(Reason reason) {}
 
@@ -99,9 +146,61 @@ class ChangedValuesTest {
 
     @ParameterizedTest
     @MethodSource("codecs")
-    void a_shared_json_value_is_refused(Codec codec) {
-        assertThatThrownBy(() -> codec.encode(List.of(Code.FIRST, Code.SECOND)))
-                .hasMessageContaining("SECOND would arrive as FIRST");
+    void a_shared_json_value_is_written_with_one_warning(Codec codec) {
+        assertThat(log(() -> {
+                    assertThat(codec.encode(List.of(Code.FIRST, Code.SECOND))).isEqualTo("[\"same\",\"same\"]");
+                    codec.encode(new Coded(Code.FIRST));
+                    codec.encode(new Coded(Code.SECOND));
+                }))
+                .hasLineCount(1)
+                .contains("WARN", "SECOND would arrive as FIRST", "@JsonValue");
+    }
+
+    @ParameterizedTest
+    @MethodSource("codecs")
+    void a_json_value_on_to_string_is_deliberate_too(Codec codec) {
+        assertThat(log(() -> codec.encode(List.of(Masked.values()))))
+                .hasLineCount(1)
+                .contains("WARN", "both as \"05\"");
+    }
+
+    @Test
+    void jackson_2_refuses_a_shared_label_if_it_writes_labels() {
+        Codec codec = new Jackson2Codec(new ObjectMapper()
+                .enable(SerializationFeature.WRITE_ENUMS_USING_TO_STRING)
+                .enable(DeserializationFeature.READ_ENUMS_USING_TO_STRING));
+
+        assertThatThrownBy(() -> codec.encode(List.of(Reason.values()))).hasMessageContaining("@JsonProperty");
+    }
+
+    @Test
+    void a_label_that_the_creator_does_not_read_causes_one_warning_with_jackson_3() {
+        for (Object payload : List.of(new Shipped(Carrier.POST), List.of(Carrier.POST), Map.of(Carrier.POST, 1))) {
+            Codec codec = new Jackson3Codec();
+
+            assertThat(log(() -> codec.encode(payload)))
+                    .hasLineCount(1)
+                    .contains("WARN", "Carrier.POST would arrive as UNKNOWN", "@JsonCreator", "name()");
+            assertThat(log(() -> codec.encode(new Shipped(Carrier.COURIER)))).isEmpty();
+            assertThat(log(() -> new Jackson2Codec().encode(payload))).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("codecs")
+    void a_constant_that_would_arrive_as_null_causes_a_warning(Codec codec) {
+        assertThat(log(() -> codec.encode(List.of(Size.SMALL)))).contains("WARN", "SMALL would arrive as null");
+    }
+
+    @ParameterizedTest
+    @MethodSource("codecs")
+    void constants_that_arrive_unchanged_cause_no_warning(Codec codec) {
+        assertThat(log(() -> {
+                    codec.encode(new Declined(Reason.EXPIRED));
+                    codec.encode(new Numbered(Reason.FRAUD, "Declined"));
+                    codec.encode(new Shipped(Carrier.UNKNOWN));
+                }))
+                .isEmpty();
     }
 
     @Test
