@@ -360,7 +360,7 @@ public final class MemoryDatabase {
      */
     public synchronized void advanceTime(Duration by) {
         Instant now = clock.instant();
-        timers.advance(by);
+        timers.advance(by, now);
         layout.layout().attachments().stream()
                 .filter(child -> !child.delay().isZero())
                 .collect(Collectors.toMap(

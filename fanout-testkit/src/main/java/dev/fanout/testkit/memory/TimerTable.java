@@ -69,12 +69,14 @@ final class TimerTable {
         writes.forEach((key, row) -> row.ifPresentOrElse(this::put, () -> undoLog.remove(rows, key)));
     }
 
-    /** Makes every timer due earlier. */
-    void advance(Duration by) {
+    /** Makes every timer due earlier. A timer that was not due yet gets its next attempt now at the earliest, so it is not overdue. */
+    void advance(Duration by, Instant now) {
         all().forEach(row -> {
             Timer was = row.timer();
             Timer timer = new Timer(was.key(), was.dueAt().minus(by), was.append(), was.streams(), was.historyOnly());
-            put(new TimerRow(timer, row.fireAt().minus(by), row.entityVersion(), row.attempts(), row.cause()));
+            Instant shifted = row.fireAt().minus(by);
+            Instant fireAt = row.fireAt().isAfter(now) && shifted.isBefore(now) ? now : shifted;
+            put(new TimerRow(timer, fireAt, row.entityVersion(), row.attempts(), row.cause()));
         });
     }
 

@@ -1,6 +1,7 @@
 -- Makes the timers and the records of streams with a delayed child due earlier, and returns the number of timers.
 -- Parameters: 1 microseconds. Writes timer and log.
 -- A record becomes no older than its stream's longest delay, so that retention does not remove it unread.
+-- A timer that becomes due gets its next attempt just before now, in the same order, so that it does not show as overdue.
 WITH shift AS (
     SELECT ?::bigint * interval '1 microsecond' AS amount
 ), records AS (
@@ -14,8 +15,11 @@ WITH shift AS (
      WHERE l.stream = d.stream AND l.committed_at > d.oldest
 ), timers AS (
     UPDATE {{schema}}.timer t
-       SET due_at = t.due_at - s.amount, fire_at = t.fire_at - s.amount
-      FROM shift s
+       SET due_at = t.due_at - s.amount,
+           fire_at = greatest(t.fire_at - s.amount, statement_timestamp() - r.from_last * interval '1 microsecond')
+      FROM shift s,
+           (SELECT tenant, key, dense_rank() OVER (ORDER BY fire_at DESC) AS from_last FROM {{schema}}.timer) r
+     WHERE r.tenant = t.tenant AND r.key = t.key
     RETURNING 1
 )
 SELECT count(*) FROM timers

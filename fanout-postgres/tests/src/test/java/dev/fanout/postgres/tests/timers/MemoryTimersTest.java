@@ -109,6 +109,17 @@ class MemoryTimersTest extends TimersContract<MemoryTransaction> {
     }
 
     @Test
+    void advancing_past_a_timer_does_not_make_it_overdue() throws Exception {
+        Fanout<MemoryTransaction> fanout = built(orders());
+        schedule(fanout, "expire", Duration.ofHours(1), event(ORDER, "expired"));
+
+        database.advanceTime(Duration.ofDays(1));
+
+        assertThat(database.dueTimers()).isOne();
+        assertThat(fanout.status().problems()).isEmpty();
+    }
+
+    @Test
     void the_recorder_lists_timers() {
         AppendRecorder<Object> recorder = AppendRecorder.create();
         try (Fanout<Object> fanout = Fanout.builder(recorder).stream("orders", s -> s.entities("order"))

@@ -17,7 +17,10 @@ import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.spi.Store;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
+import dev.fanout.testkit.internal.Sql;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.Statement;
 import java.time.Instant;
 import java.util.List;
@@ -180,6 +183,29 @@ class PostgresTimersTest extends TimersContract<Connection> {
             assertThat(problem.cause()).contains("no_poison");
         });
         assertThat(cancel(fanout, "key-3")).isTrue();
+        assertThat(fanout.status().problems()).isEmpty();
+    }
+
+    /** Runs the statement of {@code TestTime.advance} alone, so that no node fires the timers before the status is read. */
+    @Test
+    void advancing_past_timers_keeps_their_order_and_makes_none_overdue() throws Exception {
+        Fanout<Connection> fanout = built(orders());
+        schedule(fanout, "second", ofHours(2), event(OTHER, "second"));
+        schedule(fanout, "first", ofHours(1), event(ORDER, "first"));
+        schedule(fanout, "later", ofHours(25), event(ORDER, "later"));
+
+        try (Connection connection = pool.getConnection();
+                PreparedStatement shift = connection.prepareStatement(Sql.named("advance-time", "schema", "fanout"));
+                Statement query = connection.createStatement()) {
+            shift.setLong(1, ofHours(24).toMillis() * 1000);
+            shift.execute();
+            try (ResultSet due = query.executeQuery("select string_agg(key, ',' order by fire_at, key desc)"
+                    + " from fanout.timer where fire_at <= now()")) {
+                due.next();
+                assertThat(due.getString(1)).isEqualTo("first,second");
+            }
+        }
+
         assertThat(fanout.status().problems()).isEmpty();
     }
 
