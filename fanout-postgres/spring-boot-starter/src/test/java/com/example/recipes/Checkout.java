@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package com.example.recipes;
 
-import dev.fanout.Append;
 import dev.fanout.spring.boot.EventAppender;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
@@ -29,7 +28,7 @@ class Checkout {
     public void reserve(String id) {
         jdbc.update("insert into reservation values (?)", id);
         Instant deadline = Instant.now().plus(Duration.ofMinutes(30));
-        events.schedule("expire/" + id, deadline, Append.to("order", id).event("order.expired", new Expired(id)));
+        events.schedule("expire/" + id, deadline, new Expired(id));
     }
 
     @Transactional

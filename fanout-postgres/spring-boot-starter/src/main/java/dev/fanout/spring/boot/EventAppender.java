@@ -4,6 +4,7 @@ package dev.fanout.spring.boot;
 import dev.fanout.Append;
 import dev.fanout.Appended;
 import dev.fanout.EntityRef;
+import dev.fanout.spring.boot.internal.append.EventMapping;
 import java.time.Instant;
 import java.util.List;
 
@@ -67,6 +68,8 @@ public interface EventAppender {
 
     /**
      * Schedules an append, and replaces the tenant's timer with the same key. See {@link dev.fanout.Fanout#schedule}.
+     * Logs one warning if the append contradicts a payload's {@link FanoutEvent}, so that a {@link FanoutHandler} of this
+     * application would miss the event.
      *
      * @param key identifies the timer within the tenant of the append's entity; 1 to 600 characters
      * @param dueAt when to append
@@ -75,6 +78,21 @@ public interface EventAppender {
      */
     default void schedule(String key, Instant dueAt, Append append) {
         throw new UnsupportedOperationException("this test double has no timers: use RecordingEventAppender");
+    }
+
+    /**
+     * Schedules an object whose class has {@link FanoutEvent}, and replaces the tenant's timer with the same key. The
+     * annotation gives the event type, the entity and the tenant. The call always needs a transaction, and no Spring listener
+     * receives the object.
+     *
+     * @param key identifies the timer within the event's tenant; 1 to 600 characters
+     * @param dueAt when to append
+     * @param event the payload
+     * @throws org.springframework.dao.InvalidDataAccessApiUsageException if the class has no valid annotation
+     * @since 0.11.0
+     */
+    default void schedule(String key, Instant dueAt, Object event) {
+        schedule(key, dueAt, event instanceof Append append ? append : EventMapping.appendOf(event));
     }
 
     /**

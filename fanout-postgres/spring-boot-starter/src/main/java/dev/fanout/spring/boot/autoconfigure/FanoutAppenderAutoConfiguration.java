@@ -8,6 +8,8 @@ import dev.fanout.spring.boot.internal.DataSourceSelection;
 import dev.fanout.spring.boot.internal.append.PublishedEventListener;
 import dev.fanout.spring.boot.internal.append.TransactionTracker;
 import dev.fanout.spring.boot.internal.append.TransactionalEventAppender;
+import dev.fanout.spring.boot.internal.handlers.HandlerRegistry;
+import dev.fanout.spring.boot.internal.handlers.UnhandledTimers;
 import dev.fanout.spring.boot.internal.transaction.TransactionManagers;
 import java.sql.Connection;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -47,7 +49,10 @@ public final class FanoutAppenderAutoConfiguration {
     @ConditionalOnMissingBean
     EventAppender fanoutEventAppender(ObjectProvider<Fanout<Connection>> fanout, ListableBeanFactory beans) {
         return new TransactionalEventAppender(
-                fanout::getObject, DataSourceSelection.select(beans), () -> TransactionManagers.hasJta(beans));
+                fanout::getObject,
+                DataSourceSelection.select(beans),
+                () -> TransactionManagers.hasJta(beans),
+                new UnhandledTimers(beans.getBeanProvider(HandlerRegistry.class), fanout::getObject));
     }
 
     // A child context also publishes to its parent, so a listener in each would append every event twice.

@@ -54,6 +54,16 @@ public final class EventMapping {
         this.tenant = annotation.tenant().isEmpty() ? null : parse("tenant", annotation.tenant());
     }
 
+    /** Returns the append that publishing an object would make. */
+    public static Append appendOf(Object event) {
+        Class<?> type = Objects.requireNonNull(event, "event").getClass();
+        if (!AnnotatedElementUtils.hasAnnotation(type, FanoutEvent.class)) {
+            throw new InvalidDataAccessApiUsageException("cannot schedule a " + type.getName()
+                    + ": its class has no @FanoutEvent. Add the annotation, or schedule an Append");
+        }
+        return new EventMapping(type).toAppend(event);
+    }
+
     /** Returns the annotation's entity type, or its default. */
     public static String entityType(FanoutEvent event) {
         if (!event.entity().isEmpty()) {

@@ -39,6 +39,7 @@ public final class TransactionalEventAppender implements EventAppender {
     private final Supplier<Fanout<Connection>> fanout;
     private final DataSource dataSource;
     private final BooleanSupplier usesJta;
+    private final Consumer<Append> scheduled;
 
     /**
      * Creates the appender.
@@ -47,7 +48,7 @@ public final class TransactionalEventAppender implements EventAppender {
      * @param dataSource the engine's data source
      */
     public TransactionalEventAppender(Supplier<Fanout<Connection>> fanout, DataSource dataSource) {
-        this(fanout, dataSource, () -> false);
+        this(fanout, dataSource, () -> false, append -> {});
     }
 
     /**
@@ -56,12 +57,17 @@ public final class TransactionalEventAppender implements EventAppender {
      * @param fanout supplies the engine at the first append
      * @param dataSource the engine's data source
      * @param usesJta whether the application has a JTA transaction manager
+     * @param scheduled receives each append that has been scheduled
      */
     public TransactionalEventAppender(
-            Supplier<Fanout<Connection>> fanout, DataSource dataSource, BooleanSupplier usesJta) {
+            Supplier<Fanout<Connection>> fanout,
+            DataSource dataSource,
+            BooleanSupplier usesJta,
+            Consumer<Append> scheduled) {
         this.fanout = SingletonSupplier.of(fanout);
         this.dataSource = transactionKey(dataSource);
         this.usesJta = usesJta;
+        this.scheduled = scheduled;
     }
 
     /** Transaction managers bind their connection to the target of a transaction-aware proxy. */
@@ -116,6 +122,7 @@ public final class TransactionalEventAppender implements EventAppender {
             fanout.get().schedule(connection, key, dueAt, append);
             return key;
         });
+        scheduled.accept(append);
     }
 
     @Override

@@ -211,6 +211,19 @@ final class EventRoutes {
                 .anyMatch(route -> route.handler().payloadClass() == payload);
     }
 
+    /** Returns whether a type's method takes this class, or names exactly that type and takes no other event class. */
+    boolean expects(String type, Class<?> payload) {
+        return routes.stream()
+                .filter(route -> route.types().passesType(type))
+                .limit(1)
+                .anyMatch(route -> {
+                    Class<?> taken = route.handler().payloadClass();
+                    return (taken != Object.class && taken.isAssignableFrom(payload))
+                            || (!route.types().types().isEmpty()
+                                    && !AnnotatedElementUtils.hasAnnotation(taken, FanoutEvent.class));
+                });
+    }
+
     boolean handles(String type) {
         return routes.stream().anyMatch(route -> route.types().passesType(type));
     }

@@ -125,6 +125,10 @@ public final class HandlerRegistry
         return handlers;
     }
 
+    Set<String> included(String stream) {
+        return defaultStreams == null ? Set.of() : defaultStreams.included(stream);
+    }
+
     private Stream<FanoutHandlerMethod> namedMethods() {
         return handlers.stream().flatMap(handler -> handler.methods().stream());
     }

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import dev.fanout.Append;
+import dev.fanout.Children;
+import dev.fanout.Fanout;
+import dev.fanout.FanoutException;
+import dev.fanout.Inspector.Topology;
+import dev.fanout.spring.boot.FanoutEvent;
+import dev.fanout.spring.boot.internal.append.EventMapping;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+
+/**
+ * Warns about a scheduled append that contradicts its payload's {@link FanoutEvent}, and therefore misses the handlers of
+ * that class. It examines each combination of class, event type and entity type once. Thread-safe.
+ */
+public final class UnhandledTimers implements Consumer<Append> {
+
+    private static final Logger LOG = LoggerFactory.getLogger(UnhandledTimers.class);
+
+    private final ObjectProvider<HandlerRegistry> registries;
+    private final Supplier<Fanout<?>> fanout;
+    private final Set<List<?>> checked = ConcurrentHashMap.newKeySet();
+
+    /** Creates the check. It obtains the beans only for an append that contradicts an annotation. */
+    public UnhandledTimers(ObjectProvider<HandlerRegistry> registries, Supplier<Fanout<?>> fanout) {
+        this.registries = registries;
+        this.fanout = fanout;
+    }
+
+    @Override
+    public void accept(Append append) {
+        String entity = append.entity().type();
+        for (Append.NewEvent event : append.events()) {
+            Object value = event.payload().value();
+            if (value == null || append.isHistoryOnly()) {
+                continue;
+            }
+            Class<?> payload = value.getClass();
+            FanoutEvent declared = AnnotatedElementUtils.findMergedAnnotation(payload, FanoutEvent.class);
+            if (declared != null
+                    && !(declared.type().equals(event.type())
+                            && EventMapping.entityType(declared).equals(entity))
+                    && checked.add(List.of(payload, event.type(), entity))) {
+                try {
+                    registries.forEach(registry -> check(registry, append, event.type(), payload, declared));
+                } catch (FanoutException unavailable) {
+                    LOG.debug("The timer of a {} cannot be checked", payload.getName(), unavailable);
+                }
+            }
+        }
+    }
+
+    private void check(HandlerRegistry registry, Append append, String type, Class<?> payload, FanoutEvent declared) {
+        List<String> handlers = handlers(registry, declared.type(), payload).toList();
+        if (handlers.isEmpty()) {
+            return;
+        }
+        Topology topology = fanout.get().inspect().topology();
+        boolean sameType = type.equals(declared.type());
+        List<String> missed = handlers.stream()
+                .filter(handler -> !sameType || !reaches(append, handler, topology, registry))
+                .toList();
+        if (!missed.isEmpty()
+                && (sameType
+                        || receivers(registry, type, payload)
+                                .noneMatch(one -> reaches(append, one, topology, registry)))) {
+            LOG.warn(
+                    "{} is scheduled with the entity '{}' and the type '{}', but its @FanoutEvent has the entity '{}' and the type '{}', so the handlers {} will not receive it. Pass the object itself to EventAppender.schedule, and schedule the waiting timers again",
+                    payload.getName(),
+                    append.entity().type(),
+                    type,
+                    EventMapping.entityType(declared),
+                    declared.type(),
+                    missed);
+        }
+    }
+
+    private static Stream<String> handlers(HandlerRegistry registry, String type, Class<?> payload) {
+        return registry.handlers().stream()
+                .filter(handler -> handler.methods().stream()
+                        .map(method -> method.payloads().get(type))
+                        .anyMatch(taken ->
+                                taken != null && (taken.isAssignableFrom(payload) || payload.isAssignableFrom(taken))))
+                .map(HandlerDefinition::name);
+    }
+
+    /** Lists the children that expect the class under a second event type. */
+    private static Stream<String> receivers(HandlerRegistry registry, String type, Class<?> payload) {
+        Stream<String> projections = registry.projections().stream()
+                .filter(one -> one.projection().methods().expects(type, payload)
+                        || (one.projection().methods().handlers().isEmpty()
+                                && one.child().filter().types().contains(type)))
+                .map(one -> one.child().name());
+        Stream<String> queues = registry.consumers().stream()
+                .filter(one -> one.methods().expects(type, payload))
+                .map(one -> one.queue().name());
+        return Stream.concat(handlers(registry, type, payload), Stream.concat(projections, queues));
+    }
+
+    /** Follows included streams and publishing children, from the child's stream up to a stream that gets the append. */
+    private static boolean reaches(Append append, String child, Topology topology, HandlerRegistry registry) {
+        return topology.children().stream()
+                .map(one -> one.stored())
+                .filter(one -> one.name().equals(child) && one.state() != Children.State.DETACHED)
+                .flatMap(one -> Stream.concat(Stream.of(one.stream()), registry.included(one.stream()).stream()))
+                .anyMatch(stream -> append.streams().contains(stream)
+                        || topology.streams().stream()
+                                .anyMatch(one -> one.name().equals(stream)
+                                        && one.entityTypes()
+                                                .contains(append.entity().type()))
+                        || topology.children().stream()
+                                .anyMatch(one -> one.target().equals(Optional.of(stream))
+                                        && reaches(append, one.stored().name(), topology, registry)));
+    }
+}
