@@ -100,7 +100,8 @@ public final class UnhandledTimers implements Consumer<Append> {
         Stream<String> projections = registry.projections().stream()
                 .filter(one -> one.projection().methods().expects(type, payload)
                         || (one.projection().methods().handlers().isEmpty()
-                                && one.child().filter().types().contains(type)))
+                                && Stream.ofNullable(one.child().filter())
+                                        .anyMatch(filter -> filter.types().contains(type))))
                 .map(one -> one.child().name());
         Stream<String> queues = registry.consumers().stream()
                 .filter(one -> one.methods().expects(type, payload))
