@@ -52,7 +52,7 @@ public final class FanoutAppenderAutoConfiguration {
                 fanout::getObject,
                 DataSourceSelection.select(beans),
                 () -> TransactionManagers.hasJta(beans),
-                new UnhandledTimers(beans.getBeanProvider(HandlerRegistry.class), fanout::getObject));
+                new UnhandledTimers(beans.getBeanProvider(HandlerRegistry.class)));
     }
 
     // A child context also publishes to its parent, so a listener in each would append every event twice.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.handlers;
 
+import dev.fanout.Append;
 import dev.fanout.Audit;
 import dev.fanout.ChildSpec;
 import dev.fanout.CodecException;
@@ -58,6 +59,7 @@ public final class HandlerRegistry
     private final List<ConsumerDefinition> consumers = new ArrayList<>();
     private final List<ConfiguredSink> sinks = new ArrayList<>();
     private final IgnoredTenants ignoredTenants = new IgnoredTenants(consumers);
+    private final Map<String, @Nullable String> streamsOfChildren = new HashMap<>();
     private @Nullable AuditDefinitions audits;
     private @Nullable DefaultStreams defaultStreams;
     private boolean declared;
@@ -125,8 +127,10 @@ public final class HandlerRegistry
         return handlers;
     }
 
-    Set<String> included(String stream) {
-        return defaultStreams == null ? Set.of() : defaultStreams.included(stream);
+    /** Returns whether the stream of an annotated child may get an append. */
+    boolean mayReach(Append append, String child) {
+        String stream = streamsOfChildren.get(child);
+        return stream == null || defaultStreams == null || defaultStreams.mayReceive(stream, append);
     }
 
     private Stream<FanoutHandlerMethod> namedMethods() {
@@ -254,7 +258,7 @@ public final class HandlerRegistry
         });
     }
 
-    private static void declare(
+    private void declare(
             FanoutBuilder<Connection> builder,
             DeclaredBean bean,
             ChildSpec<Connection> child,
@@ -264,6 +268,7 @@ public final class HandlerRegistry
             throw bean.refused(other + " also uses the name '" + child.name()
                     + "'; the cursor is stored under the name, so give each bean its own");
         }
+        streamsOfChildren.put(child.name(), child.stream());
         try {
             builder.child(
                     child.name(), unused -> child.origin(bean.sink() == null ? bean.toString() : bean + ".stream"));

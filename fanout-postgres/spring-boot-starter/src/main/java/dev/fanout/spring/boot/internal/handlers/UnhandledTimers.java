@@ -2,18 +2,12 @@
 package dev.fanout.spring.boot.internal.handlers;
 
 import dev.fanout.Append;
-import dev.fanout.Children;
-import dev.fanout.Fanout;
-import dev.fanout.FanoutException;
-import dev.fanout.Inspector.Topology;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.internal.append.EventMapping;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,20 +16,19 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 
 /**
  * Warns about a scheduled append that contradicts its payload's {@link FanoutEvent}, and therefore misses the handlers of
- * that class. It examines each combination of class, event type and entity type once. Thread-safe.
+ * that class. It examines each combination of class, event type and entity type once. It reads only declarations, because the caller
+ * holds a connection, which may be the last of the pool. Thread-safe.
  */
 public final class UnhandledTimers implements Consumer<Append> {
 
     private static final Logger LOG = LoggerFactory.getLogger(UnhandledTimers.class);
 
     private final ObjectProvider<HandlerRegistry> registries;
-    private final Supplier<Fanout<?>> fanout;
     private final Set<List<?>> checked = ConcurrentHashMap.newKeySet();
 
     /** Creates the check. It obtains the beans only for an append that contradicts an annotation. */
-    public UnhandledTimers(ObjectProvider<HandlerRegistry> registries, Supplier<Fanout<?>> fanout) {
+    public UnhandledTimers(ObjectProvider<HandlerRegistry> registries) {
         this.registries = registries;
-        this.fanout = fanout;
     }
 
     @Override
@@ -52,29 +45,18 @@ public final class UnhandledTimers implements Consumer<Append> {
                     && !(declared.type().equals(event.type())
                             && EventMapping.entityType(declared).equals(entity))
                     && checked.add(List.of(payload, event.type(), entity))) {
-                try {
-                    registries.forEach(registry -> check(registry, append, event.type(), payload, declared));
-                } catch (FanoutException unavailable) {
-                    LOG.debug("The timer of a {} cannot be checked", payload.getName(), unavailable);
-                }
+                registries.forEach(registry -> check(registry, append, event.type(), payload, declared));
             }
         }
     }
 
     private void check(HandlerRegistry registry, Append append, String type, Class<?> payload, FanoutEvent declared) {
-        List<String> handlers = handlers(registry, declared.type(), payload).toList();
-        if (handlers.isEmpty()) {
-            return;
-        }
-        Topology topology = fanout.get().inspect().topology();
         boolean sameType = type.equals(declared.type());
-        List<String> missed = handlers.stream()
-                .filter(handler -> !sameType || !reaches(append, handler, topology, registry))
+        List<String> missed = handlers(registry, declared.type(), payload)
+                .filter(handler -> !sameType || !registry.mayReach(append, handler))
                 .toList();
         if (!missed.isEmpty()
-                && (sameType
-                        || receivers(registry, type, payload)
-                                .noneMatch(one -> reaches(append, one, topology, registry)))) {
+                && (sameType || receivers(registry, type, payload).noneMatch(one -> registry.mayReach(append, one)))) {
             LOG.warn(
                     "{} is scheduled with the entity '{}' and the type '{}', but its @FanoutEvent has the entity '{}' and the type '{}', so the handlers {} will not receive it. Pass the object itself to EventAppender.schedule, and schedule the waiting timers again",
                     payload.getName(),
@@ -107,21 +89,5 @@ public final class UnhandledTimers implements Consumer<Append> {
                 .filter(one -> one.methods().expects(type, payload))
                 .map(one -> one.queue().name());
         return Stream.concat(handlers(registry, type, payload), Stream.concat(projections, queues));
-    }
-
-    /** Follows included streams and publishing children, from the child's stream up to a stream that gets the append. */
-    private static boolean reaches(Append append, String child, Topology topology, HandlerRegistry registry) {
-        return topology.children().stream()
-                .map(one -> one.stored())
-                .filter(one -> one.name().equals(child) && one.state() != Children.State.DETACHED)
-                .flatMap(one -> Stream.concat(Stream.of(one.stream()), registry.included(one.stream()).stream()))
-                .anyMatch(stream -> append.streams().contains(stream)
-                        || topology.streams().stream()
-                                .anyMatch(one -> one.name().equals(stream)
-                                        && one.entityTypes()
-                                                .contains(append.entity().type()))
-                        || topology.children().stream()
-                                .anyMatch(one -> one.target().equals(Optional.of(stream))
-                                        && reaches(append, one.stored().name(), topology, registry)));
     }
 }
