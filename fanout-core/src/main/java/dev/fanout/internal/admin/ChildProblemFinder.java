@@ -349,7 +349,7 @@ final class ChildProblemFinder {
                 .filter(other -> other.stream() == old.stream() && other.no() > old.no())
                 .map(Attachment::child)
                 .filter(name -> live.stream().anyMatch(node -> Announcements.canRun(node, name)))
-                .map(name -> "`fanout detach " + name + "` if that is " + name)
+                .map(name -> "`fanout detach " + name + "` if it is now called " + name)
                 .collect(Collectors.joining(", or "));
         // A detached queue keeps its instances, and with them its name.
         String target = old.kind().equals(ChildSpec.Kind.QUEUE.name()) ? "a third, unused name" : "the new name";
@@ -358,7 +358,8 @@ final class ChildProblemFinder {
                 + (detachNew.isEmpty() ? "" : " (" + detachNew + ")")
                 + ", and then deploy " + target + " with renamedFrom(\"" + old.declared() + "\"), or renamedFrom = \""
                 + old.declared()
-                + "\" in an annotation. The events that the new name has received then repeat. Only if it is obsolete, run `fanout detach "
+                + "\" in an annotation. The events that the new name has received then repeat, also in a transactional child, so"
+                + " rebuild a read model afterwards. Only if it is obsolete, run `fanout detach "
                 + old.declared() + "`, which drops " + count(child.sum(Status.Child::pending), "unread event")
                 + (parked == 0 ? "" : " and " + count(parked, "parked event")) + ".";
     }

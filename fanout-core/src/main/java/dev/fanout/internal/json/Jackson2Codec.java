@@ -132,7 +132,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
     public String encode(@Nullable Object value) {
         String json = write(value);
         check(json);
-        roundTrips.check(value);
+        roundTrips.check(value, json);
         return json;
     }
 
@@ -185,7 +185,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
         }
         String json = buffer.toString();
         check(json);
-        roundTrips.check(value);
+        roundTrips.check(value, json);
         return json;
     }
 

@@ -95,7 +95,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
     public String encode(@Nullable Object value) {
         String json = write(value);
         check(json);
-        roundTrips.check(value);
+        roundTrips.check(value, json);
         return json;
     }
 
@@ -135,7 +135,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
         }
         String json = buffer.toString();
         check(json);
-        roundTrips.check(value);
+        roundTrips.check(value, json);
         return json;
     }
 

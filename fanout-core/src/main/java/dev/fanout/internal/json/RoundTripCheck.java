@@ -56,23 +56,29 @@ final class RoundTripCheck {
     }
 
     /** Checks a payload and the objects in it. MUST follow encoding it, which registers its classes. */
-    void check(@Nullable Object payload) {
-        visit(payload, null, payload, Collections.newSetFromMap(new IdentityHashMap<>(4)));
+    void check(@Nullable Object payload, String json) {
+        visit(payload, null, payload, json, Collections.newSetFromMap(new IdentityHashMap<>(4)));
     }
 
-    private void visit(@Nullable Object value, @Nullable Object owner, @Nullable Object payload, Set<Object> visited) {
+    private void visit(
+            @Nullable Object value,
+            @Nullable Object owner,
+            @Nullable Object payload,
+            String json,
+            Set<Object> visited) {
         if (value == null || payload == null) {
             return;
         }
         BeanShape shape = shapes.get(value.getClass());
         if (shape == null) {
-            scalars.check(value, payload, constant -> survives(constant, owner));
+            scalars.check(value, payload, json, constant -> survives(constant, owner));
             Collection<?> elements = elements(value);
             if (!elements.isEmpty() && visited.add(value)) {
                 if (value instanceof Map<?, ?> map) {
-                    map.keySet().forEach(key -> scalars.check(key, payload, constant -> survives(constant, owner)));
+                    map.keySet()
+                            .forEach(key -> scalars.check(key, payload, json, constant -> survives(constant, owner)));
                 }
-                elements.forEach(element -> visit(element, owner, payload, visited));
+                elements.forEach(element -> visit(element, owner, payload, json, visited));
             }
             return;
         }
@@ -82,7 +88,7 @@ final class RoundTripCheck {
             typeInfo.check(value, payload);
             for (Field field : shape.written()) {
                 if (!field.getType().isPrimitive()) {
-                    visit(read(field, value), value, payload, visited);
+                    visit(read(field, value), value, payload, json, visited);
                 }
             }
         }

@@ -41,25 +41,25 @@ final class ScalarCheck {
     }
 
     /** {@code survives} says whether a constant arrives unchanged in the object that holds it. */
-    void check(@Nullable Object value, Object payload, Predicate<Enum<?>> survives) {
+    void check(@Nullable Object value, Object payload, String json, Predicate<Enum<?>> survives) {
         if (value instanceof Enum<?> constant) {
-            checkConstant(constant, payload, survives);
+            checkConstant(constant, json, survives);
         } else if (value instanceof Date) {
             checkDate(value, payload);
         }
     }
 
-    private void checkConstant(Enum<?> constant, Object payload, Predicate<Enum<?>> survives) {
+    private void checkConstant(Enum<?> constant, String json, Predicate<Enum<?>> survives) {
         Class<? extends Enum<?>> type = constant.getDeclaringClass();
         if (!changes.containsKey(type)) {
             changes.put(type, findChanges(type));
         }
         Change change = changes.getOrDefault(type, Map.of()).get(constant);
+        // A property can have a format of its own. A mere warning MUST NOT run the payload's code again.
         if (change == null
-                || !(change.refused() || seen.add(List.of(payload.getClass(), constant)))
-                // A property can have a format of its own.
-                || !encoder.apply(payload).contains(change.json())
-                || survives.test(constant)) {
+                || (!change.refused() && reported.contains(type))
+                || !json.contains(change.json())
+                || (change.refused() && survives.test(constant))) {
             return;
         }
         String problem = type.getName() + "." + constant.name() + " would arrive as " + change.arrivesAs()

@@ -44,6 +44,7 @@ public enum ProblemKind {
             `Outcome.unknown`. The cause then names the reason.
             `FanoutListener.unowned` reports it too.
             Remedy: Start a node that can run the child. If you renamed it, detach the new name and deploy `renamedFrom`.
+            The new name's events then repeat, so rebuild a read model.
             Only if you removed it, run `fanout detach CHILD`, which drops its unread events."""),
     DUPLICATE_CHILD(Rule.RUNTIME_WARNING, """
             A second child has received every event too. Its name comes from an environment variable, and lacks the dashes.

@@ -21,6 +21,7 @@ import java.sql.Date;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -89,6 +90,8 @@ class ChangedValuesTest {
             return code.equals("S") ? SMALL : null;
         }
     }
+
+    record Lazy(Code code, Stream<String> lines) {}
 
     record Coded(Code code) {}
 
@@ -162,6 +165,12 @@ class ChangedValuesTest {
         assertThat(log(() -> codec.encode(List.of(Masked.values()))))
                 .hasLineCount(1)
                 .contains("WARN", "both as \"05\"");
+    }
+
+    @Test
+    void a_warning_does_not_encode_the_payload_again() {
+        assertThat(new Jackson3Codec().encode(new Lazy(Code.SECOND, Stream.of("a"))))
+                .contains("[\"a\"]");
     }
 
     @Test

@@ -117,7 +117,7 @@ class RenamesTest {
         assertThat(received).containsExactly("1", "3");
 
         String remedy = status();
-        assertThat(remedy).contains("The events that the new name has received then repeat.");
+        assertThat(remedy).contains("The events that the new name has received then repeat", "rebuild a read model");
         runFirstCommand(remedy);
         append(forgetful, "placed", "4");
         var corrected = start(process(), "notify", c -> c.renamedFrom(formerName(remedy)));
@@ -138,7 +138,7 @@ class RenamesTest {
         var forgetful = start(process().child("tasks", c -> c.of("orders").queue()));
         forgetful.queue("tasks").register(InstanceSpec.of("worker"));
         append(forgetful, "placed", "2");
-        eventually(() -> status().contains("if that is tasks"));
+        eventually(() -> status().contains("if it is now called tasks"));
 
         String remedy = status();
         assertThat(remedy).contains("deploy a third, unused name with");

@@ -151,6 +151,19 @@ class UpgradeOwnersTest {
                 .isEqualTo(name(Role.SUPERUSER));
     }
 
+    @Test
+    void an_object_that_no_migration_replaces_does_not_bring_in_the_default_privileges_of_the_caller()
+            throws SQLException {
+        install(Role.OWNER, Role.OWNER);
+        database.execute("alter function fanout.emit owner to " + name(Role.SUPERUSER));
+        executeAs(Role.SUPERUSER, "alter default privileges grant execute on functions to " + name(Role.NOINHERIT));
+
+        upgrade(Role.SUPERUSER, Tool.SCRIPT);
+
+        assertThat(database.text("select proacl::text from pg_proc where oid = 'fanout.items_by_number'::regproc"))
+                .doesNotContain(name(Role.NOINHERIT));
+    }
+
     private void install(Role installer, Role upgrader) throws SQLException {
         database.execute("grant " + name(installer) + " to " + name(Role.MEMBER) + ", " + name(Role.NOINHERIT));
         executeAs(installer, InstallScript.upTo(38));

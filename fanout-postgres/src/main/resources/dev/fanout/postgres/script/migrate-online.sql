@@ -13,6 +13,7 @@ declare
     v_kept     text[];
     v_misowned oid[];
     v_remedy   text;
+    v_caller   name;
     v_order    regclass[];
     v_altered  regclass[];
     v_relation regclass;
@@ -105,19 +106,20 @@ begin
 ${migrations}
 $fanout_migrations$;
                 -- The objects must belong to the tables' owner. A function would otherwise fail once this role loses its membership.
-                select pg_catalog.string_agg(m.remedy, ' ') into v_remedy
-                  from (${misowned}
-                       ) m
-                 where m.name <> all (v_kept) and pg_catalog.pg_has_role(m.owner, 'usage');
-                begin
-                    execute coalesce(v_remedy, '');
-                exception when insufficient_privilege then
-                    null; -- the doctor reports the owners
-                end;
-                -- The script's head may have switched to the tables' owner.
-                if pg_catalog.current_setting('fanout.upgrading_role', true) <> '' then
+                -- The script's head has switched to that owner. Each of the two roles may be the only one that can transfer an object.
+                for v_pass in 1..2 loop
+                    select pg_catalog.string_agg(m.remedy, ' ') into v_remedy
+                      from (${misowned}
+                           ) m
+                     where m.name <> all (v_kept) and pg_catalog.pg_has_role(m.owner, 'usage');
+                    begin
+                        execute coalesce(v_remedy, '');
+                    exception when insufficient_privilege then
+                        null; -- the doctor reports the owners
+                    end;
+                    exit when coalesce(pg_catalog.current_setting('fanout.upgrading_role', true), '') = '';
                     perform pg_catalog.set_config('role', pg_catalog.current_setting('fanout.upgrading_role'), true);
-                end if;
+                end loop;
                 return;
             exception
                 when lock_not_available or deadlock_detected then
@@ -127,8 +129,15 @@ $fanout_migrations$;
                     end if;
                     v_names := 'overlapping transactions use ' || coalesce(v_relation::text, 'its tables');
                 when insufficient_privilege then
-                    raise using errcode = sqlstate, message = sqlerrm,
-                        hint = 'If an earlier upgrade has left that object to another role, upgrade as that role or as a superuser.';
+                    -- The script runs as the tables' owner, so that new objects get its default privileges. That role cannot replace
+                    -- what an earlier upgrade has left to another one, so the caller then runs the migrations, as a store does.
+                    v_caller := coalesce(nullif(pg_catalog.current_setting('fanout.upgrading_role', true), ''), current_user);
+                    v_caller := case v_caller when 'none' then session_user else v_caller end;
+                    if v_caller = current_user or not pg_catalog.pg_has_role(v_caller, current_user, 'usage') then
+                        raise using errcode = sqlstate, message = sqlerrm,
+                            hint = 'If an earlier upgrade has left that object to another role, upgrade as that role or as a superuser.';
+                    end if;
+                    perform pg_catalog.set_config('role', pg_catalog.current_setting('fanout.upgrading_role'), true);
                 when others then
                     -- Drops the error's context, which quotes all migrations.
                     raise using errcode = sqlstate, message = sqlerrm;

@@ -11,14 +11,9 @@ declare
 begin
     perform pg_catalog.pg_advisory_xact_lock(7236844, pg_catalog.hashtext('${schema}'));
     perform pg_catalog.set_config('fanout.upgrading_role', pg_catalog.current_setting('role'), true);
-    -- Runs as the tables' owner, which gives a NOINHERIT member the owner's privileges, and new objects the owner's default privileges.
-    -- MUST NOT switch if this role can also alter objects of other roles: the migrations may replace them, which the owner cannot.
+    -- New objects must have the same owner as the old ones, or that owner could not run the next upgrade.
     perform pg_catalog.set_config('role', pg_catalog.pg_get_userbyid(c.relowner), true)
-       from pg_catalog.pg_class c
-      where c.relnamespace = '${schema}'::regnamespace and c.relname = 'outbox'
-        and not (pg_catalog.pg_has_role(c.relowner, 'usage') and exists (
-            select from (${misowned}
-                        ) m where pg_catalog.pg_has_role(m.owner, 'usage')));
+       from pg_catalog.pg_class c where c.relnamespace = '${schema}'::regnamespace and c.relname = 'outbox';
     select pg_catalog.substring(script, '^V([0-9]+)__') into installed from ${schema}.flyway_schema_history
      where script ~ '^V[0-9]+__' order by installed_rank desc limit 1;
     if installed is distinct from '${from}' then

@@ -71,10 +71,7 @@ public final class DdlScript {
             throw new IllegalArgumentException("unknown schema version " + from + ": this release knows " + versions
                     + "; for a new schema use PostgresStore.script()");
         }
-        return statements
-                        .text("script/upgrade-head.sql")
-                        .replace("${from}", from)
-                        .replace("${misowned}", misownedObjects())
+        return statements.text("script/upgrade-head.sql").replace("${from}", from)
                 + online(versions.indexOf(from) + 1, LOCK_PATIENCE, "warning");
     }
 
@@ -94,13 +91,9 @@ public final class DdlScript {
                 .replace("${altered}", locks.altered())
                 .replace("${extended}", locks.extended())
                 .replace("${patience}", Long.toString(patience.toSeconds()))
-                .replace("${misowned}", misownedObjects())
+                .replace("${misowned}", KnownMigrations.misownedObjects(statements.get("schema/misowned-objects")))
                 .replace("${level}", blockerLevel)
                 .replace("${migrations}", migrations(from));
-    }
-
-    private String misownedObjects() {
-        return KnownMigrations.misownedObjects(statements.get("schema/misowned-objects"));
     }
 
     /** Returns the migrations from an index on, each followed by its history row. */

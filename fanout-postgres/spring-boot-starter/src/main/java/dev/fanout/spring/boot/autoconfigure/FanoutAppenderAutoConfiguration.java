@@ -2,6 +2,7 @@
 package dev.fanout.spring.boot.autoconfigure;
 
 import dev.fanout.Fanout;
+import dev.fanout.Upcaster;
 import dev.fanout.spring.boot.EventAppender;
 import dev.fanout.spring.boot.internal.ConditionalOnSwitch;
 import dev.fanout.spring.boot.internal.DataSourceSelection;
@@ -52,7 +53,8 @@ public final class FanoutAppenderAutoConfiguration {
                 fanout::getObject,
                 DataSourceSelection.select(beans),
                 () -> TransactionManagers.hasJta(beans),
-                new UnhandledTimers(beans.getBeanProvider(HandlerRegistry.class)));
+                new UnhandledTimers(
+                        beans.getBeanProvider(HandlerRegistry.class), beans.getBeanProvider(Upcaster.class)));
     }
 
     // A child context also publishes to its parent, so a listener in each would append every event twice.

@@ -2,6 +2,7 @@
 package dev.fanout.spring.boot.internal.handlers;
 
 import dev.fanout.Append;
+import dev.fanout.Upcaster;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.internal.append.EventMapping;
 import java.util.List;
@@ -24,11 +25,13 @@ public final class UnhandledTimers implements Consumer<Append> {
     private static final Logger LOG = LoggerFactory.getLogger(UnhandledTimers.class);
 
     private final ObjectProvider<HandlerRegistry> registries;
+    private final ObjectProvider<Upcaster> upcasters;
     private final Set<List<?>> checked = ConcurrentHashMap.newKeySet();
 
     /** Creates the check. It obtains the beans only for an append that contradicts an annotation. */
-    public UnhandledTimers(ObjectProvider<HandlerRegistry> registries) {
+    public UnhandledTimers(ObjectProvider<HandlerRegistry> registries, ObjectProvider<Upcaster> upcasters) {
         this.registries = registries;
+        this.upcasters = upcasters;
     }
 
     @Override
@@ -44,7 +47,10 @@ public final class UnhandledTimers implements Consumer<Append> {
             if (declared != null
                     && !(declared.type().equals(event.type())
                             && EventMapping.entityType(declared).equals(entity))
-                    && checked.add(List.of(payload, event.type(), entity))) {
+                    && checked.add(List.of(payload, event.type(), entity))
+                    && upcasters.stream()
+                            .noneMatch(one -> one.type().equals(event.type())
+                                    && !one.targetType().equals(one.type()))) {
                 registries.forEach(registry -> check(registry, append, event.type(), payload, declared));
             }
         }

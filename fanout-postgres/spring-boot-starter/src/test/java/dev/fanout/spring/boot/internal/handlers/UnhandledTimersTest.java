@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Append;
 import dev.fanout.Event;
+import dev.fanout.Upcaster;
 import dev.fanout.spring.boot.EventAppender;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
@@ -167,6 +168,18 @@ class UnhandledTimersTest {
             awaitOne(context.getBean(Reminders.class).received);
             assertThat(log.getAll()).doesNotContain(WARNING);
         });
+    }
+
+    @Test
+    void aTypeThatAnUpcasterRenamesCausesNoWarning(CapturedOutput log) {
+        runner(Reservations.class)
+                .withBean(Upcaster.class, () -> Upcaster.rename("order.timed-out", 1, "order.expired", 1))
+                .run(context -> {
+                    schedule(context, Append.to("order", "1").event("order.timed-out", new Expired("1")));
+
+                    awaitOne(context.getBean(Reservations.class).received);
+                    assertThat(log.getAll()).doesNotContain(WARNING);
+                });
     }
 
     private ApplicationContextRunner runner(Class<?>... beans) {
