@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param deliveryContext sets the application's context around the projection; null if it has none
  * @param serial whether its transactions run one at a time across all partitions and processes
  * @param ordered whether the child gets each tenant's events in the order of the log, also across entities
+ * @param onePartition whether the child reads a single partition
  * @param entityOrder classifies the child by the latest layout
  */
 public record ChildRuntime<T>(
@@ -48,6 +49,7 @@ public record ChildRuntime<T>(
         PeriodicWork periodicWork,
         boolean serial,
         boolean ordered,
+        boolean onePartition,
         Supplier<EntityOrder> entityOrder) {
 
     /** Returns a runtime for a backfill. Its filter MUST include the parents', which history events have not passed. */
@@ -68,6 +70,7 @@ public record ChildRuntime<T>(
                 periodicWork,
                 serial,
                 ordered,
+                onePartition,
                 entityOrder);
     }
 }

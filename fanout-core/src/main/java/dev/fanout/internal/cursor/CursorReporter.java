@@ -13,6 +13,7 @@ import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.HangListener;
 import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.topology.StrictOrderValidator;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Counts;
@@ -65,7 +66,8 @@ public final class CursorReporter implements HangListener {
                     spec.projection() != null ? HandlerTimes.Kind.PLAIN : HandlerTimes.Kind.TRANSACTIONAL;
             kind = timed.serial() ? HandlerTimes.Kind.SERIAL : kind;
             meter = node.handlerTimes()
-                    .meter(new HandlerTimes.Source(child, kind, partition, spec.concurrency(), spec.isStrictOrder()));
+                    .meter(new HandlerTimes.Source(
+                            child, kind, partition, spec.concurrency(), StrictOrderValidator.optionOf(spec) != null));
         }
     }
 

@@ -37,6 +37,7 @@ record DeliveryLoop(
             return NextStep.idleFor(poll);
         }
         crashGuard.load();
+        failures.order().endIfWaived();
         settle();
         if (!reader.isInvalid()) {
             redelivery.answerDiscards();

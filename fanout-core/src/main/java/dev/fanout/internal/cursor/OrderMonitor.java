@@ -24,6 +24,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +60,7 @@ public final class OrderMonitor {
     private final Set<EntityRef> passed = new HashSet<>();
 
     private final Set<EntityRef> reported = new HashSet<>();
+    private boolean endsStoredWarning;
     private long reportedAt;
     private volatile boolean started;
     private @Nullable Problem warning;
@@ -68,6 +72,30 @@ public final class OrderMonitor {
         this.retries = retries;
         this.order = child.entityOrder();
         this.ordered = child.ordered();
+        this.endsStoredWarning = !child.spec().declaredJoins().orElse(true);
+    }
+
+    /** Ends the warning of a child that declares that it joins nothing, once per takeover. */
+    void endIfWaived() {
+        Store<?> store = partition.store().store();
+        if (endsStoredWarning && store != null) {
+            resolve(
+                    store,
+                    Stream.concat(Stream.of(attachment.declared()), attachment.formerNames().stream()),
+                    0,
+                    attachment.generation());
+            endsStoredWarning = false;
+        }
+    }
+
+    /** Ends the warnings of some generations of a child, under each of its names. */
+    public static void resolve(Store<?> store, Stream<String> names, int firstGeneration, int lastGeneration) {
+        Set<String> subjects = names.flatMap(name -> IntStream.rangeClosed(firstGeneration, lastGeneration)
+                        .mapToObj(generation -> IncompleteRebuilds.subject(name, generation)))
+                .collect(Collectors.toSet());
+        store.distances().read().problems().stream()
+                .filter(problem -> ProblemKind.ORDER_BROKEN.is(problem) && subjects.contains(problem.subject()))
+                .forEach(problem -> store.distances().resolve(problem.kind(), problem.subject()));
     }
 
     /** Records an event that waits for a retry or is parked, while others continue. */
@@ -157,7 +185,7 @@ public final class OrderMonitor {
             return;
         }
         EntityOrder kind = order.get();
-        if (kind == EntityOrder.JOINS) {
+        if (kind.joins(true)) {
             store.parked()
                     .list(attachment, MAX_ENTITIES)
                     .forEach(one ->
@@ -204,9 +232,11 @@ public final class OrderMonitor {
         return ProblemKind.ORDER_BROKEN.problem(
                 subject,
                 cause + ", so a read model that joins entities may be wrong",
-                "Fix the cause, and run `fanout rebuild " + attachment.declared()
-                        + "`. To prevent this, declare strictOrder on"
-                        + " a stream with one partition or partitioned by tenant. If the child joins nothing, run"
-                        + " `fanout resolve order_broken " + subject + "`.");
+                "If the child joins entities, fix the cause, and run `fanout rebuild " + attachment.declared()
+                        + "`. If an event precedes the one that it refers to, as a line that fails on its order's foreign key,"
+                        + " first let the handler insert the missing row, or the rebuild parks that event. To prevent this"
+                        + " warning, declare strictOrder after that, on a stream with one partition or partitioned by tenant. If the"
+                        + " child joins nothing, declare joins(false), or joins = \"false\" in an annotation, or run"
+                        + " `fanout resolve order_broken " + subject + "` for now.");
     }
 }

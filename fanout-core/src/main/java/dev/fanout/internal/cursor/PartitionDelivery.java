@@ -17,6 +17,7 @@ import dev.fanout.internal.delivery.TransactionalDelivery;
 import dev.fanout.internal.dispatch.CallSizePolicy;
 import dev.fanout.internal.dispatch.Dispatcher;
 import dev.fanout.internal.dispatch.HoldPolicy;
+import dev.fanout.internal.dispatch.LogOrder;
 import dev.fanout.internal.dispatch.SkippedRecords;
 import dev.fanout.internal.dispatch.Window;
 import dev.fanout.internal.failure.CallBudget;
@@ -93,18 +94,13 @@ public record PartitionDelivery<T>(
                 tracker.policy(),
                 () -> child.entityOrder().get().joins(window.typesAccepted().areSeveral()),
                 settings);
-        // With a context, each change of tenant ends a call, which only a child that joins entities should pay for.
-        boolean inLogOrder = spec.isStrictOrder()
-                || (child.ordered()
-                        && partition.readsHistory()
-                        && (!mode.target().oneTenant() || child.entityOrder().get() == EntityOrder.JOINS));
         var dispatcher = new Dispatcher(
                 window,
                 mode.target(),
                 sizes,
                 budget,
                 holding,
-                inLogOrder,
+                logOrder(partition, mode, window),
                 tracker,
                 node.platform(),
                 crashGuard::isIsolated);
@@ -146,6 +142,25 @@ public record PartitionDelivery<T>(
         var loop = new DeliveryLoop(
                 window, reader, redelivery, limits, runner, delivery, failures, retries, checkpointer, crashGuard);
         return new CursorWorker(partition, node, handle, log, cursor, reporter, loop);
+    }
+
+    /** With a context, each change of tenant ends a call, which only a child that joins entities should pay for. */
+    private LogOrder logOrder(OwnedPartition partition, CommitMode mode, Window window) {
+        ChildSpec<T> spec = child.spec();
+        EntityOrder order = child.ordered() && spec.transactional() != null
+                ? child.entityOrder().get()
+                : EntityOrder.NONE;
+        boolean replaysInOrder = child.ordered()
+                && partition.readsHistory()
+                && (!mode.target().oneTenant() || order == EntityOrder.JOINS || order == EntityOrder.WAIVED);
+        boolean isDeclared = child.ordered() && spec.declaredJoins().orElse(false);
+        // The default tenant may own entities that all tenants share, such as a catalogue.
+        return new LogOrder(
+                spec.isStrictOrder() || replaysInOrder,
+                () -> isDeclared
+                        || (child.onePartition()
+                                && window.typesRead().mixDefaultTenant()
+                                && order.joins(window.typesAccepted().areSeveral())));
     }
 
     private ChildFilterRunner filter(

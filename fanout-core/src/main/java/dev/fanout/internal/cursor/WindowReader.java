@@ -44,7 +44,8 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>A skipped entity or tenant catches up when the window holds nothing more of it. For an ordered child, the tenant's
- * later events {@linkplain #holdLaterEvents wait} for that, unless the entity still fails.
+ * later events {@linkplain #holdLaterEvents wait} for that, unless the entity still fails. In log order, those of
+ * all tenants do.
  */
 final class WindowReader {
 
@@ -242,7 +243,9 @@ final class WindowReader {
 
     /** Keeps an ordered child's next calls from passing skipped records. Returns the tenants that cannot continue without them. */
     Set<String> holdLaterEvents() {
-        return window.holdFrom(dispatcher.keepsOrder() ? skipped.firstByTenant(range -> !isFailing(range)) : Map.of());
+        return window.holdFrom(
+                dispatcher.keepsOrder() ? skipped.firstByTenant(range -> !isFailing(range)) : Map.of(),
+                dispatcher.isInLogOrder());
     }
 
     /** Reads the records that the window's events wait for. If that is impossible, the reader starts again at the cursor. */
@@ -251,7 +254,9 @@ final class WindowReader {
         boolean hasRead = held.isEmpty();
         try {
             hasRead = hasRead
-                    || (window.load() <= OVERFULL && catchUp(Mode.EARLIER, range -> held.contains(range.tenant())));
+                    || (window.load() <= OVERFULL
+                            && catchUp(
+                                    Mode.EARLIER, range -> dispatcher.isInLogOrder() || held.contains(range.tenant())));
         } finally {
             if (!hasRead) {
                 unload();

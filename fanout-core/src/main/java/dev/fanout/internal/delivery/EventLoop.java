@@ -5,6 +5,7 @@ import dev.fanout.DeliveryContext;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.internal.delivery.ProjectionInvoker.ProjectionCall;
+import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.runtime.ContextCalls;
 import dev.fanout.internal.runtime.MdcScope;
@@ -117,7 +118,10 @@ final class EventLoop {
         }
         boolean interrupted = watchdog.end();
         boolean timedOut = watchdog.gaveUp() || (interrupted && !outcome.acknowledged());
-        outcomes.add(timedOut ? Outcome.failed(watchdog.timeoutException(null)) : outcome);
+        outcomes.add(
+                timedOut
+                        ? Outcome.failed(watchdog.timeoutException(FailurePolicy.statementTimeout(outcome)))
+                        : outcome);
         return interrupted;
     }
 

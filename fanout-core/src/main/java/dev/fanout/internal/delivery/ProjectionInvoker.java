@@ -3,6 +3,7 @@ package dev.fanout.internal.delivery;
 
 import dev.fanout.Event;
 import dev.fanout.Outcome;
+import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.runtime.HangListener;
 import dev.fanout.spi.Platform;
@@ -79,7 +80,8 @@ public final class ProjectionInvoker {
             try {
                 var result = apply(events.stream().map(this::delivered).toList(), projection, scope);
                 if (callWatchdog.end() && result.failure() != null) {
-                    return result.withCause(callWatchdog.timeoutException(null));
+                    return result.withCause(
+                            callWatchdog.timeoutException(FailurePolicy.statementTimeout(result.failure())));
                 }
                 return callWatchdog.gaveUp() ? DeliveryResult.failed(callWatchdog.timeoutException(null)) : result;
             } catch (Throwable failure) {

@@ -66,7 +66,7 @@ public final class Dispatcher {
     private final CallBudget budget;
     private final SamplingPolicy sampling;
     private final HoldPolicy holding;
-    private final boolean inLogOrder;
+    private final LogOrder logOrder;
     private final RetryTracker retryTracker;
     private final Platform platform;
     private final BooleanSupplier isolated;
@@ -94,8 +94,6 @@ public final class Dispatcher {
 
     /**
      * Creates a dispatcher, which hands out one event at a time while the partition is {@code isolated}.
-     *
-     * @param inLogOrder whether tenants take no turns, and no samples are taken
      */
     public Dispatcher(
             Window window,
@@ -103,7 +101,7 @@ public final class Dispatcher {
             CallSizePolicy sizer,
             CallBudget budget,
             HoldPolicy holding,
-            boolean inLogOrder,
+            LogOrder logOrder,
             RetryTracker retryTracker,
             Platform platform,
             BooleanSupplier isolated) {
@@ -113,7 +111,7 @@ public final class Dispatcher {
         this.budget = budget;
         this.sampling = new SamplingPolicy(target, budget);
         this.holding = holding;
-        this.inLogOrder = inLogOrder;
+        this.logOrder = logOrder;
         this.retryTracker = retryTracker;
         this.platform = platform;
         this.isolated = isolated;
@@ -144,7 +142,7 @@ public final class Dispatcher {
             int limit = single ? 1 : Math.min(permits, sizer.events(perEvent, isShared));
             if (turn == Turn.RETRY) {
                 takeRetries(call, limit, perEvent || target.isConcurrent() ? 1 : budget.retriesPerCall());
-            } else if ((inLogOrder || isHeld) && kind == Call.Kind.OLDEST) {
+            } else if ((isInLogOrder() || isHeld) && kind == Call.Kind.OLDEST) {
                 takeInLogOrder(call, limit);
             } else {
                 takeFirstAttempts(call, limit);
@@ -178,7 +176,7 @@ public final class Dispatcher {
     }
 
     private boolean isInOrder(EntityQueue entity) {
-        return !keepsOrder() || !window.overtakes(entity);
+        return !keepsOrder() || !window.overtakes(entity, isInLogOrder());
     }
 
     /** Returns whether the next call must have its tenant's oldest events, apart from those of failing entities. */
@@ -186,9 +184,9 @@ public final class Dispatcher {
         return target.ordered() && !sampling.isActive();
     }
 
-    /** Returns whether tenants never take turns. */
+    /** Returns whether tenants take no turns. */
     public boolean isInLogOrder() {
-        return inLogOrder;
+        return logOrder.applies();
     }
 
     /** Parked entities take turns with the others, which hold the cursor back. */
@@ -324,7 +322,7 @@ public final class Dispatcher {
             }
             evidence = failure == null && succeeded ? Evidence.SUCCESS : evidence;
             boolean othersWait = window.ready.entities() > 0 || call.entities.size() > 1;
-            if (!inLogOrder) {
+            if (!logOrder.isStrict()) {
                 sampling.ended(call, succeeded, evidence == Evidence.FAILURE, othersWait, now);
             }
             Turn turn = call.isRetry() ? Turn.RETRY : Turn.FIRST_ATTEMPT;

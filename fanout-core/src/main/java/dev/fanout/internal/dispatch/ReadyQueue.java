@@ -10,6 +10,7 @@ import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -132,6 +133,18 @@ final class ReadyQueue {
     boolean hasBefore(String name, long position) {
         EntityQueue next = next(name);
         return (next == null ? limit(name) : next.rank) < position;
+    }
+
+    /** Likewise, for any tenant. */
+    boolean hasBefore(long position) {
+        EntityQueue next = oldest();
+        return (next != null && next.rank < position)
+                || limits.values().stream().anyMatch(limit -> limit < position);
+    }
+
+    /** Returns the same limit for every tenant that has events. */
+    Map<String, Long> forAll(long position) {
+        return tenants.keySet().stream().collect(Collectors.toMap(name -> name, name -> position));
     }
 
     /** Returns the next entity of the named tenant, or else of the tenant whose turn it is; null if there is none. */

@@ -14,6 +14,7 @@ import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.Cursors.Parking;
 import dev.fanout.spi.LogRecord;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -185,14 +186,17 @@ public final class Window {
     }
 
     /** Returns whether an entity's retry would pass a first attempt. An event that a rebuild has parked has no place in the log. */
-    boolean overtakes(EntityQueue entity) {
+    boolean overtakes(EntityQueue entity, boolean ofAnyTenant) {
         Slot next = entity.waiting.peek();
-        return next != null && next.order < Aside.OF_HISTORY && ready.hasBefore(entity.tenant, next.order);
+        return next != null
+                && next.order < Aside.OF_HISTORY
+                && (ofAnyTenant ? ready.hasBefore(next.order) : ready.hasBefore(entity.tenant, next.order));
     }
 
-    /** Holds each named tenant's events back from a position on, and returns the tenants that have no earlier one. */
-    public synchronized Set<String> holdFrom(Map<String, Long> positions) {
-        return ready.limit(positions);
+    /** Holds each named tenant's events back from a position on, and returns the tenants that have no earlier one. With {@code allTenants}, the first position holds every tenant back. */
+    public synchronized Set<String> holdFrom(Map<String, Long> positions, boolean allTenants) {
+        return ready.limit(
+                allTenants && !positions.isEmpty() ? ready.forAll(Collections.min(positions.values())) : positions);
     }
 
     void unqueue(EntityQueue entity) {

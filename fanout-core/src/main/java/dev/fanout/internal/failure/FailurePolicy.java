@@ -12,6 +12,7 @@ import dev.fanout.internal.failure.FailureState.Fact;
 import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.Throwables;
 import dev.fanout.spi.internal.FailureFacts;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -78,6 +79,9 @@ public record FailurePolicy(
 
     /** A connection or login, a lost prepared statement, a missing object or privilege, a conflict, the server, or no writes. */
     private static final Pattern OF_DATABASE = Pattern.compile("(08|26|28|3D|3F|40|42|53|55|57|58)...|25006");
+
+    /** The SQLState for a connection that cannot be established. A pool's timeout has none of its own. */
+    private static final String NO_CONNECTION = "08001";
 
     /** The transient failures with which a running store rejects a stale write. */
     private static final Set<String> CONFLICT_RULES =
@@ -270,14 +274,37 @@ public record FailurePolicy(
                                 || sqlState(link).matches("2[23]..."));
     }
 
-    /** Returns the innermost SQLState that points to the database. A timeout of fanout's own also ends the connection. */
+    /**
+     * Returns the innermost SQLState that points to the database. A timeout of fanout's own also ends the connection, so a lost
+     * connection then counts only if a statement was waiting on it.
+     */
     public @Nullable String databaseState(Outcome failure) {
         List<Throwable> chain = failure instanceof Outcome.Failed failed ? Throwables.chain(failed.cause()) : List.of();
         String state = chain.stream().map(FailurePolicy::sqlState).reduce("", (a, b) -> b.length() == 5 ? b : a);
+        state = state.isEmpty() && chain.stream().anyMatch(link -> isOfPool(link.getClass())) ? NO_CONNECTION : state;
         boolean ofDatabase = OF_DATABASE.matcher(state).matches()
                 || (state.equals("0A000") && describe(failure).contains("cached plan"));
-        boolean timedOut = chain.stream().anyMatch(HandlerTimeoutException.class::isInstance);
-        return ofDatabase && !timedOut && !isPermanent(failure) ? state : null;
+        boolean hungElsewhere = chain.stream().anyMatch(HandlerTimeoutException.class::isInstance)
+                && state.startsWith("08")
+                && !state.equals(NO_CONNECTION)
+                && statementTimeout(failure) == null;
+        return ofDatabase && !hungElsewhere && !isPermanent(failure) ? state : null;
+    }
+
+    /** Returns a failure's exception if the driver has given up waiting for the server's answer, or else null. */
+    public static @Nullable Throwable statementTimeout(@Nullable Outcome failure) {
+        return failure instanceof Outcome.Failed failed
+                        && Throwables.chain(failed.cause()).stream()
+                                .dropWhile(link -> !sqlState(link).startsWith("08"))
+                                .anyMatch(SocketTimeoutException.class::isInstance)
+                ? failed.cause()
+                : null;
+    }
+
+    private static boolean isOfPool(@Nullable Class<?> type) {
+        return type != null
+                && (type.getName().equals("java.sql.SQLTransientConnectionException")
+                        || isOfPool(type.getSuperclass()));
     }
 
     /** Uses reflection, because the core does not depend on JDBC. */

@@ -160,7 +160,7 @@ public final class SlowHandlerReporter {
     /** Never advises more partitions as the remedy, because a repartition leaves the backlog where it is. */
     private String remedy(Source source, Sample period, Status.Child own, List<Status.Child> partitions) {
         if (source.strictOrder()) {
-            return "Make the handler faster, or remove strictOrder and raise its concurrency." + ORDER;
+            return "Make the handler faster, or remove strictOrder or joins(true) and raise its concurrency." + ORDER;
         }
         List<Double> backlogs = partitions.stream()
                 .filter(partition -> partition.equals(own) || partition.lag().events() > 0)

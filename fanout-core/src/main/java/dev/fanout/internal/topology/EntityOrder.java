@@ -5,6 +5,7 @@ import dev.fanout.ChildSpec;
 import dev.fanout.Filter;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.internal.engine.HandlerDeclarations;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -15,7 +16,9 @@ public enum EntityOrder {
     JOINS,
     /** Likewise, but the declarations suggest one entity type. The events may still show another. */
     MAY_JOIN,
-    /** The child declares a strict order, which a repartition has given up. */
+    /** The child would count as joining, but declares that it is not. Only its rebuilds keep the order across tenants. */
+    WAIVED,
+    /** The child declares a strict order or a join, whose order a repartition has given up. */
     GIVEN_UP;
 
     /** Classifies a child. {@code ordered} says whether its partitions keep the order, and {@code path} has its upstream filters. */
@@ -25,8 +28,9 @@ public enum EntityOrder {
             boolean ordered,
             UpstreamChain path,
             Layout layout,
-            HandlerDeclarations handlers) {
-        if (child.isStrictOrder()
+            HandlerDeclarations handlers,
+            boolean includesStreams) {
+        if (StrictOrderValidator.optionOf(child) != null
                 && (!ordered
                         || StrictOrderValidator.spreadStream(layout, attachment).isPresent())) {
             return GIVEN_UP;
@@ -34,15 +38,16 @@ public enum EntityOrder {
         if (!ordered || child.transactional() == null) {
             return NONE;
         }
-        Set<String> types = handlers.handlers().stream()
+        Optional<Set<String>> ofHandler = handlers.handlers().stream()
                 .filter(handler -> handler.name().equals(child.name())
                         && !handler.entityTypes().isEmpty())
                 .map(HandlerDeclarations.Handler::entityTypes)
-                .findFirst()
+                .findFirst();
+        Set<String> types = ofHandler
                 .or(() -> layout.stream(UpstreamChain.rootStream(layout, attachment))
                         .map(Layout.Stream::entityTypes))
                 .orElse(Set.of());
-        boolean hasOneType = types.size() == 1
+        boolean hasOneType = (types.size() == 1 && (ofHandler.isPresent() || !includesStreams))
                 || Stream.concat(
                                 Stream.ofNullable(child.filter()),
                                 path.filters().stream().flatMap(one -> Stream.ofNullable(one.declarative())))
@@ -50,7 +55,9 @@ public enum EntityOrder {
                                 && ((filter.types().size() == 1
                                                 && filter.prefixes().isEmpty())
                                         || types.stream().anyMatch(type -> namesOnly(filter, type))));
-        return hasOneType ? MAY_JOIN : JOINS;
+        return child.declaredJoins()
+                .map(joins -> joins ? JOINS : hasOneType ? NONE : WAIVED)
+                .orElse(hasOneType ? MAY_JOIN : JOINS);
     }
 
     /** Returns whether the child joins entities, given whether it has received several entity types. */

@@ -63,6 +63,7 @@ public abstract sealed class LazyGenerationProjection<P> implements BatchMethod.
                 .noRetryOn((Class<? extends Throwable>[]) child.noRetryOnTypes().toArray(Class<?>[]::new));
         same = child.isTransactionPerEvent() ? same.transactionPerEvent() : same;
         same = child.isStrictOrder() ? same.strictOrder() : same;
+        same = child.declaredJoins().map(same::joins).orElse(same);
         same = child.timeout() == null ? same : same.timeout(child.timeout());
         return child.isLatestOnly() ? same.latestOnly() : same;
     }

@@ -28,7 +28,8 @@ public final class StrictOrderValidator {
             Collection<StreamSpec> streams,
             Collection<? extends ChildSpec<?>> children,
             Supplier<Layout> stored) {
-        if (!child.isStrictOrder()) {
+        String option = optionOf(child);
+        if (option == null) {
             return;
         }
         Layout layout = stored.get();
@@ -47,12 +48,17 @@ public final class StrictOrderValidator {
                                     && one.partitions() > 1));
             if (isRefused) {
                 throw new StartRefusedException(
-                        "child '" + child.name() + "' declares strictOrder(), but its events pass"
+                        "child '" + child.name() + "' declares " + option + ", but its events pass"
                                 + " through stream '" + name
                                 + "', whose partitions keep no order across entities; use a stream with"
-                                + " one partition or partitioned by tenant, or remove strictOrder()");
+                                + " one partition or partitioned by tenant, or remove " + option);
             }
         }
+    }
+
+    /** Returns the option by which a child demands the order across entities, or null. */
+    public static @Nullable String optionOf(ChildSpec<?> child) {
+        return child.isStrictOrder() ? "strictOrder()" : child.declaredJoins().orElse(false) ? "joins(true)" : null;
     }
 
     /** Returns such a stream on the path to an attached child. */

@@ -73,6 +73,7 @@ final class CursorWorkerFixture implements LeaseGuard, RetryScheduler {
                                 PeriodicWork.NONE,
                                 false,
                                 true,
+                                true,
                                 () -> EntityOrder.NONE),
                         new CursorContext(
                                 memoryBudget,

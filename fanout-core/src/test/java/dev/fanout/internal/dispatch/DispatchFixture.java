@@ -51,7 +51,7 @@ final class DispatchFixture {
                 new CallSizePolicy(memory, true, now),
                 new CallBudget(threads, settings, now),
                 new HoldPolicy(FailurePolicy.of(null, settings), () -> false, settings),
-                false,
+                new LogOrder(false, () -> false),
                 new RetryTracker(new ChildHealth(), settings, backoff, FailurePolicy.of(null, settings)),
                 platform,
                 () -> isolated);

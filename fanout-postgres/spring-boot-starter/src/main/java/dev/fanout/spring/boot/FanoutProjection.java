@@ -185,6 +185,15 @@ public @interface FanoutProjection {
     boolean strictOrder() default false;
 
     /**
+     * Whether the projection joins entities, that is, reads what another entity's event has written.
+     *
+     * @return {@code true}, {@code false}, or empty to let fanout infer it
+     * @see dev.fanout.ChildSpec#joins(boolean)
+     * @since 0.11.0
+     */
+    String joins() default "";
+
+    /**
      * Whether to deliver only the newest event of each entity in a batch. Every event must then carry the entity's whole state.
      *
      * @return true to skip superseded events

@@ -5,6 +5,7 @@ import dev.fanout.ChildSpec;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Locale;
 import java.util.function.BiFunction;
 
 /**
@@ -78,6 +79,14 @@ record ChildAttributes(DeclaredBean bean, String subject, ChildSpec<Connection> 
 
     ChildAttributes strictOrder(boolean value) {
         return value ? with(child.strictOrder()) : this;
+    }
+
+    ChildAttributes joins(String value) {
+        return optional("joins", value, (spec, text) -> switch (text.strip().toLowerCase(Locale.ROOT)) {
+            case "true" -> spec.joins(true);
+            case "false" -> spec.joins(false);
+            default -> throw new IllegalArgumentException("'" + text + "' is neither true nor false");
+        });
     }
 
     ChildAttributes backOffByInstance(boolean value) {

@@ -71,6 +71,7 @@ record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, Bean
                 .timeout(sourceOf("timeout", bean, annotation).timeout())
                 .transactionPerEvent(perEvent)
                 .strictOrder(sourceOf("strictOrder", bean, annotation).strictOrder())
+                .joins(sourceOf("joins", bean, annotation).joins())
                 .child()
                 .retryTransientFailures(annotation.retryTransientFailures());
         Filter filter = bean.attribute("filter", annotation.filter(), methods::filter);
