@@ -23,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -52,6 +53,7 @@ public final class OrderMonitor {
     private final RetryTracker retries;
     private final Supplier<EntityOrder> order;
     private final boolean ordered;
+    private final LongSupplier cursor;
 
     /** The events that others can pass, oldest failure first. */
     private final Map<EntityRef, Behind> behind = new LinkedHashMap<>();
@@ -65,7 +67,9 @@ public final class OrderMonitor {
     private volatile boolean started;
     private @Nullable Problem warning;
 
-    OrderMonitor(OwnedPartition partition, Window window, RetryTracker retries, ChildRuntime<?> child) {
+    OrderMonitor(
+            OwnedPartition partition, Window window, RetryTracker retries, ChildRuntime<?> child, LongSupplier cursor) {
+        this.cursor = cursor;
         this.partition = partition;
         this.attachment = partition.attachment();
         this.window = window;
@@ -127,7 +131,9 @@ public final class OrderMonitor {
         }
         if (warning == null
                 && !call.keepsOrder()
-                && window.typesRead().areSeveral()
+                && call.records().stream()
+                        .anyMatch(one -> window.typesRead()
+                                .hasOtherThan(one.event().entity().type(), cursor.getAsLong()))
                 && order.get().joins(window.typesAccepted().areSeveral())) {
             warning = problem(
                     attachment,
@@ -232,11 +238,11 @@ public final class OrderMonitor {
         return ProblemKind.ORDER_BROKEN.problem(
                 subject,
                 cause + ", so a read model that joins entities may be wrong",
-                "If the child joins entities, fix the cause, and run `fanout rebuild " + attachment.declared()
-                        + "`. If an event precedes the one that it refers to, as a line that fails on its order's foreign key,"
-                        + " first let the handler insert the missing row, or the rebuild parks that event. To prevent this"
-                        + " warning, declare strictOrder after that, on a stream with one partition or partitioned by tenant. If the"
-                        + " child joins nothing, declare joins(false), or joins = \"false\" in an annotation, or run"
-                        + " `fanout resolve order_broken " + subject + "` for now.");
+                "If the child joins entities, fix the cause first. If a line precedes its order and fails on a foreign key, let"
+                        + " the line's handler insert the missing row and the order's upsert it, or the rebuild fails that way too."
+                        + " Then run `fanout rebuild " + attachment.declared()
+                        + "`, and declare strictOrder to prevent this. If the child joins nothing, declare joins(false), or"
+                        + " joins = \"false\" in an annotation, or run `fanout resolve order_broken " + subject
+                        + "` for now.");
     }
 }

@@ -133,9 +133,12 @@ record PageAdmission(
                     || record.event().version() <= window.redelivered(entity)
                     || (mode == Mode.OTHER_ENTITIES
                             && counts.merge(entity, 1, Integer::sum) + window.unsettled(entity) > ENOUGH_PER_ENTITY)) {
+                window.typesAccepted().addTenant(record);
                 skipped.skipEntity(record);
             } else if (mode == Mode.QUIET_TENANTS
                     && counts.merge(tenant, 1, Integer::sum) + window.firstAttempts(tenant) > noisy) {
+                // The filter may accept a skipped record later, and other tenants must not have passed it by then.
+                window.typesAccepted().addTenant(record);
                 skipped.skipTenant(record);
             } else if (!chosen.isEmpty() && (chosen.size() >= records || record.size() > bytes)) {
                 return record.position();

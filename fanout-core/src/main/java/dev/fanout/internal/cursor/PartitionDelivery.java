@@ -105,7 +105,7 @@ public record PartitionDelivery<T>(
                 node.platform(),
                 crashGuard::isIsolated);
 
-        var order = new OrderMonitor(partition, window, tracker, child);
+        var order = new OrderMonitor(partition, window, tracker, child, cursor::position);
         BatchDelivery delivery = delivery(partition, cursor, invoker, order, () -> {
             dispatcher.conflicted();
             reporter.conflicted();
@@ -159,7 +159,7 @@ public record PartitionDelivery<T>(
                 spec.isStrictOrder() || replaysInOrder,
                 () -> isDeclared
                         || (child.onePartition()
-                                && window.typesRead().mixDefaultTenant()
+                                && window.typesAccepted().mixDefaultTenant()
                                 && order.joins(window.typesAccepted().areSeveral())));
     }
 

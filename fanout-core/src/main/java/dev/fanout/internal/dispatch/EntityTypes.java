@@ -3,31 +3,41 @@ package dev.fanout.internal.dispatch;
 
 import dev.fanout.EntityRef;
 import dev.fanout.spi.LogRecord;
-import org.jspecify.annotations.Nullable;
 
-/** Notes whether some records have had more than one entity type, and whether they mix the default tenant with
- * another. Only the worker's thread adds records. */
+/**
+ * Notes whether some records have had more than one entity type, and whether they mix the default tenant with another. Only the
+ * worker's thread adds records.
+ */
 public final class EntityTypes {
 
-    private @Nullable String first;
+    /** The last record's type and position, and the last position of another type. */
+    private String lastType = "";
+
+    private long lastAt = -1;
+    private long otherAt = -1;
     private volatile boolean several;
     private volatile boolean hasDefaultTenant;
     private volatile boolean hasOtherTenant;
 
     public void add(LogRecord record) {
-        if (!record.event().entity().tenant().equals(EntityRef.DEFAULT_TENANT)) {
-            if (!hasOtherTenant) {
-                hasOtherTenant = true;
-            }
-        } else if (!hasDefaultTenant) {
-            hasDefaultTenant = true;
+        addTenant(record);
+        String type = record.event().entity().type();
+        if (!type.equals(lastType) && !lastType.isEmpty()) {
+            several = true;
+            otherAt = Math.max(otherAt, Math.min(lastAt, record.position()));
         }
-        if (!several) {
-            String type = record.event().entity().type();
-            first = first == null ? type : first;
-            if (!first.equals(type)) {
-                several = true;
-            }
+        if (record.position() > lastAt || lastType.isEmpty()) {
+            lastType = type;
+            lastAt = record.position();
+        }
+    }
+
+    public void addTenant(LogRecord record) {
+        boolean isDefault = record.event().entity().tenant().equals(EntityRef.DEFAULT_TENANT);
+        if (isDefault && !hasDefaultTenant) {
+            hasDefaultTenant = true;
+        } else if (!isDefault && !hasOtherTenant) {
+            hasOtherTenant = true;
         }
     }
 
@@ -37,5 +47,10 @@ public final class EntityTypes {
 
     public boolean areSeveral() {
         return several;
+    }
+
+    /** Returns whether a record from a position on has another entity type than the given one. */
+    public boolean hasOtherThan(String type, long from) {
+        return (type.equals(lastType) ? otherAt : lastAt) >= from;
     }
 }

@@ -195,8 +195,11 @@ public final class Window {
 
     /** Holds each named tenant's events back from a position on, and returns the tenants that have no earlier one. With {@code allTenants}, the first position holds every tenant back. */
     public synchronized Set<String> holdFrom(Map<String, Long> positions, boolean allTenants) {
-        return ready.limit(
-                allTenants && !positions.isEmpty() ? ready.forAll(Collections.min(positions.values())) : positions);
+        if (!allTenants || positions.isEmpty()) {
+            return ready.limit(positions);
+        }
+        Set<String> stopped = ready.limit(ready.forAll(Collections.min(positions.values())));
+        return ready.tenants() == 0 ? stopped : Set.of();
     }
 
     void unqueue(EntityQueue entity) {

@@ -5,7 +5,6 @@ import dev.fanout.ChildSpec;
 import dev.fanout.Filter;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.internal.engine.HandlerDeclarations;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -28,8 +27,7 @@ public enum EntityOrder {
             boolean ordered,
             UpstreamChain path,
             Layout layout,
-            HandlerDeclarations handlers,
-            boolean includesStreams) {
+            HandlerDeclarations handlers) {
         if (StrictOrderValidator.optionOf(child) != null
                 && (!ordered
                         || StrictOrderValidator.spreadStream(layout, attachment).isPresent())) {
@@ -38,16 +36,15 @@ public enum EntityOrder {
         if (!ordered || child.transactional() == null) {
             return NONE;
         }
-        Optional<Set<String>> ofHandler = handlers.handlers().stream()
+        Set<String> types = handlers.handlers().stream()
                 .filter(handler -> handler.name().equals(child.name())
                         && !handler.entityTypes().isEmpty())
                 .map(HandlerDeclarations.Handler::entityTypes)
-                .findFirst();
-        Set<String> types = ofHandler
+                .findFirst()
                 .or(() -> layout.stream(UpstreamChain.rootStream(layout, attachment))
                         .map(Layout.Stream::entityTypes))
                 .orElse(Set.of());
-        boolean hasOneType = (types.size() == 1 && (ofHandler.isPresent() || !includesStreams))
+        boolean hasOneType = types.size() == 1
                 || Stream.concat(
                                 Stream.ofNullable(child.filter()),
                                 path.filters().stream().flatMap(one -> Stream.ofNullable(one.declarative())))

@@ -91,7 +91,7 @@ public enum ProblemKind {
             type](failures.md#a-read-model-in-postgresql), or a repartition gave up a strict order. The cause names the
             first such event. The subject is `CHILD`, or `CHILD@N` for a later generation.
             Remedy: Fix the failure and rebuild the child, which ends the warning. If a line precedes its order and fails on a
-            foreign key, first let the handler insert the missing row. Declare `strictOrder` to prevent the warning. If the
+            foreign key, first let its handler insert the missing row. Declare `strictOrder` to prevent the warning. If the
             child joins nothing, declare `joins(false)`."""),
     RETENTION_NEAR(Rule.WARNING_BUT_UNHEALTHY, """
             A child or queue instance is about to lose an unread event, which has used 80% of the retention.

@@ -98,7 +98,7 @@ class JoinedOrderTest extends VirtualScene {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"noDefaultTenant", "declared", "oneEntityType", "twoPartitions"})
+    @ValueSource(strings = {"noDefaultTenant", "declared", "oneEntityType", "defaultFiltered", "twoPartitions"})
     void tenants_take_turns_in_any_other_child(String kind) {
         if (kind.equals("twoPartitions")) {
             sales = stream ->
@@ -106,13 +106,18 @@ class JoinedOrderTest extends VirtualScene {
         }
         start(child -> switch (kind) {
             case "declared" -> child.joins(false);
+            case "defaultFiltered" -> child.filter(Filter.type("product.saved", "order.saved"));
             case "oneEntityType" -> child.filter(Filter.type("order.*"));
             default -> child;
         });
         fanout.children().pause(CHILD);
         time.pass(MINUTE);
-        send(kind.equals("noDefaultTenant") ? "catalogue" : DEFAULT, "p0");
-        send(kind.equals("noDefaultTenant") ? "catalogue" : DEFAULT, ids("o", 100));
+        String first = kind.equals("noDefaultTenant") || kind.equals("defaultFiltered") ? "catalogue" : DEFAULT;
+        if (kind.equals("defaultFiltered")) {
+            append(Append.to("product", "p-filtered").event("product.viewed", null));
+        }
+        send(first, "p0");
+        send(first, ids("o", 100));
         Stream.of("a", "b", "c", "d").forEach(tenant -> send(tenant, ids("o-" + tenant, 3)));
 
         fanout.children().resume(CHILD);
@@ -165,6 +170,21 @@ class JoinedOrderTest extends VirtualScene {
     }
 
     @Test
+    void orders_that_pass_a_failing_import_of_orders_leave_no_warning() {
+        start(child -> child);
+        send(DEFAULT, "p1");
+        time.pass(MINUTE);
+        failure = event -> event.entity().id().startsWith("o-bad") ? new SQLException("null value", "23502") : null;
+
+        send("acme", ids("o-bad", 300));
+        send("bolt", ids("o", 10));
+        time.pass(MINUTE.multipliedBy(2));
+
+        assertThat(seen()).hasSize(11);
+        assertThat(warnings()).isEmpty();
+    }
+
+    @Test
     void a_declared_join_holds_whatever_the_names_suggest() {
         start(child -> child.filter(Filter.type("order.*")).joins(true));
         fail("o1", new SQLException("refused", "42P01"));
@@ -213,7 +233,7 @@ class JoinedOrderTest extends VirtualScene {
                 : null;
         send(DEFAULT, "o1", "p1", "p2");
         time.pass(MINUTE);
-        assertThat(warnings().get(0).remedy()).contains("foreign key", "first let the handler insert the missing row");
+        assertThat(warnings().get(0).remedy()).contains("foreign key", "insert the missing row");
 
         failure = event -> null;
         fanout.rebuilds().start(CHILD);
