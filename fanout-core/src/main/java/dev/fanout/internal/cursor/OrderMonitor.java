@@ -11,6 +11,7 @@ import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.internal.dispatch.Window;
 import dev.fanout.internal.failure.RetryTracker;
 import dev.fanout.internal.topology.EntityOrder;
+import dev.fanout.spi.Cursors.Aside;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Store;
@@ -62,6 +63,10 @@ public final class OrderMonitor {
     private final Set<EntityRef> passed = new HashSet<>();
 
     private final Set<EntityRef> reported = new HashSet<>();
+
+    /** The entities whose requeued events the last call has applied. Further events may be parked behind those. */
+    private final Set<Long> resumed = new HashSet<>();
+
     private boolean endsStoredWarning;
     private long reportedAt;
     private volatile boolean started;
@@ -110,14 +115,19 @@ public final class OrderMonitor {
                 behind.remove(behind.keySet().iterator().next());
             }
             reported.remove(entity);
+            long position = record.position() < Aside.OF_HISTORY ? record.position() : -1;
             behind.put(
-                    entity, new Behind(entity, record.entityNo(), record.event().version(), record.position(), parked));
+                    entity, new Behind(entity, record.entityNo(), record.event().version(), position, parked));
         }
     }
 
     /** Finds the {@link #warning} of a call. It may query the store, and so MUST precede the transaction. */
     void before(Call call) {
         start();
+        for (long entity : resumed) {
+            partition.store().parked().events(attachment, entity, 1, 1).forEach(next -> failed(next, true));
+        }
+        resumed.clear();
         if (!ordered || (behind.isEmpty() && call.keepsOrder() && warning == null)) {
             return;
         }
@@ -139,6 +149,15 @@ public final class OrderMonitor {
                     attachment,
                     name(call.slots().get(0).record().event())
                             + " was applied before earlier events, to test for an outage after many failures");
+        }
+        LogRecord first = call.slots().get(0).record();
+        if (warning == null
+                && partition.readsHistory()
+                && first.position() >= Aside.OF_HISTORY
+                && window.typesAccepted().areSeveral()
+                && order.get().joins(true)) {
+            warning = problem(
+                    attachment, name(first.event()) + " was requeued during a rebuild, which keeps no place for it");
         }
     }
 
@@ -180,7 +199,9 @@ public final class OrderMonitor {
             reportedAt = reported.isEmpty() ? partition.now() : reportedAt;
             reported.addAll(passed);
             for (Slot slot : call.slots().subList(0, result.acknowledged())) {
-                behind.remove(slot.record().event().entity());
+                if (behind.remove(slot.record().event().entity()) != null && slot.isRedelivery()) {
+                    resumed.add(slot.record().entityNo());
+                }
             }
         }
     }
