@@ -2,16 +2,22 @@
 package dev.fanout.testkit.simulation;
 
 import dev.fanout.Append;
+import dev.fanout.ChildSpec;
+import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
+import dev.fanout.Filter;
 import dev.fanout.Outcome;
+import dev.fanout.Settings;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.spi.internal.ProblemKind;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
+import java.net.SocketTimeoutException;
 import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -21,15 +27,34 @@ import java.util.Random;
 import java.util.function.BooleanSupplier;
 
 /**
- * Values orders at their product's price of the moment, in a transactional child with default settings. Its database fails for up
- * to a minute at a time, while owners die and the child is rebuilt. The child must end equal to the model. For half of the seeds,
- * events also fail for other reasons. The child must then equal the model or have a warning, and a rebuild must end both.
+ * Values orders at their product's price of the moment, in a transactional child. The products belong to the default tenant, and the
+ * orders to one or several tenants. The database fails, a pool times out or a table is locked beyond the handler's timeout, while
+ * owners die and the child is rebuilt. The child must end equal to the model.
+ *
+ * <p>For half of the seeds, events also fail for other reasons. The child must then equal the model or have a warning, and a rebuild
+ * must end both. The same holds if its filter suggests one entity type and it declares no join, because a new owner then holds the
+ * partition only after it has received both types.
  */
 final class JoinPhase {
     private static final long SECOND = Duration.ofSeconds(1).toNanos();
     private static final int EVENTS = 60;
     private static final String CHILD = "values";
     private static final List<String> STATES = List.of("42P01", "42703", "25006", "57014", "40P01", "08006");
+
+    private static final List<List<String>> TENANTS = List.of(
+            List.of(EntityRef.DEFAULT_TENANT),
+            List.of("a", "b", "c"),
+            List.of("a", "a", "a", "b", EntityRef.DEFAULT_TENANT));
+
+    /** The batch size of a slow child, so that a few dozen events fill its window and the reader reads ahead. */
+    private static final int SMALL_BATCH = 16;
+
+    /** What the handler meets until {@link #downUntil}. */
+    private enum Outage {
+        REFUSED_STATEMENT,
+        EXHAUSTED_POOL,
+        LOCKED_TABLE
+    }
 
     private final Random random;
     private final ViolationReporter violations;
@@ -38,18 +63,26 @@ final class JoinPhase {
     private final MemoryDatabase database;
     private final boolean hasOtherFailures;
     private final boolean isPerEvent;
+    private final boolean filterSuggestsOneType;
+    private final boolean declaresJoin;
+    private final List<String> tenants;
+
+    /** The duration of the handler's statement in nanoseconds, or 0 if the child is fast. */
+    private final long statementNanos;
 
     /** The rows that the child must end with. */
     private final Map<String, String> model = new HashMap<>();
 
     private Runnable kill = () -> {};
     private long downUntil;
+    private Outage outage = Outage.REFUSED_STATEMENT;
     private String state = "";
+    private int appended;
     private long failingUntil;
     private String failingType = "";
     private Outcome failure = Outcome.applied();
 
-    private JoinPhase(long seed, ViolationReporter violations) {
+    JoinPhase(long seed, ViolationReporter violations) {
         this.random = new Random((seed + 1) * 0xbf58476d1ce4e5b9L);
         this.violations = violations;
         this.scheduler = new CoroutineScheduler(random);
@@ -57,6 +90,10 @@ final class JoinPhase {
         this.database = MemoryDatabase.create(SteppingClock.over(scheduler::now, Instant.EPOCH));
         this.hasOtherFailures = random.nextBoolean();
         this.isPerEvent = random.nextInt(3) == 0;
+        this.filterSuggestsOneType = random.nextInt(3) == 0;
+        this.declaresJoin = random.nextInt(4) == 0;
+        this.tenants = TENANTS.get(random.nextInt(TENANTS.size()));
+        this.statementNanos = random.nextInt(4) == 0 ? random.nextLong(SECOND / 20, SECOND / 2) : 0;
         this.downUntil = scheduler.now();
         this.failingUntil = scheduler.now();
     }
@@ -67,18 +104,24 @@ final class JoinPhase {
         }
     }
 
-    private void run() {
+    void run() {
         try (scheduler) {
             restart();
-            Fanout<MemoryTransaction> api = engine(database.connect(world));
-            for (int n = 0; n < EVENTS; n++) {
-                append(api, n);
+            Fanout<MemoryTransaction> api = engine(database.connect(world), world);
+            int backlogAt = statementNanos > 0 ? random.nextInt(EVENTS / 2) : Integer.MAX_VALUE;
+            while (appended < EVENTS) {
+                if (appended >= backlogAt) {
+                    backlogAt = Integer.MAX_VALUE;
+                    appendBacklog(api);
+                }
+                append(api, random.nextInt(3) == 0);
                 disturb(api);
                 pass(random.nextLong(random.nextBoolean() ? SECOND / 10 : 4 * SECOND));
             }
             pass(Math.max(0, Math.max(downUntil, failingUntil) - scheduler.now()));
             awaitDelivery(api);
-            expect(hasOtherFailures || !hasWarning(api), "outages of the database break no order");
+            boolean mayWarn = hasOtherFailures || (filterSuggestsOneType && !declaresJoin);
+            expect(mayWarn || !hasWarning(api), "outages of the database break no order");
             if (hasWarning(api)) {
                 api.rebuilds().start(CHILD);
                 awaitDelivery(api);
@@ -91,12 +134,21 @@ final class JoinPhase {
         }
     }
 
-    private void append(Fanout<MemoryTransaction> api, int n) {
+    /** Prices are rare in some backlogs, so that tenants take turns before the reader finds the first one. */
+    private void appendBacklog(Fanout<MemoryTransaction> api) {
+        int ordersPerPrice = random.nextBoolean() ? 2 : 2 * SMALL_BATCH;
+        for (int i = 0; i < 3 * SMALL_BATCH; i++) {
+            append(api, random.nextInt(ordersPerPrice + 1) == 0);
+        }
+    }
+
+    private void append(Fanout<MemoryTransaction> api, boolean isPrice) {
+        int n = appended++;
         int product = random.nextInt(2);
-        boolean isPrice = random.nextInt(3) == 0;
         Append append = isPrice
-                ? Append.to("product", "p" + product).event("priced", n)
-                : Append.to("order", "o" + n).event("placed", product);
+                ? Append.to("product", "p" + product).event("order.priced", n)
+                : Append.to(new EntityRef(tenants.get(random.nextInt(tenants.size())), "order", "o" + n))
+                        .event("order.placed", product);
         try (MemoryTransaction tx = database.begin()) {
             api.append(tx, append);
             tx.commit();
@@ -109,7 +161,8 @@ final class JoinPhase {
         int choice = random.nextInt(40);
         long until = scheduler.now() + random.nextLong(random.nextBoolean() ? 5 * SECOND : 60 * SECOND);
         if (choice < 3) {
-            downUntil = until;
+            outage = Outage.values()[random.nextInt(Outage.values().length)];
+            downUntil = outage == Outage.LOCKED_TABLE ? until + random.nextLong(90 * SECOND) : until;
             state = STATES.get(random.nextInt(STATES.size()));
         } else if (choice < 5 && hasOtherFailures) {
             failingUntil = until;
@@ -121,7 +174,19 @@ final class JoinPhase {
             restart();
         } else if (choice == 6 && !isRebuilding(api)) {
             api.rebuilds().start(CHILD);
+        } else if (choice == 7 && hasOtherFailures) {
+            parkPriceAndDeployFix(api);
         }
+    }
+
+    /** Only the store then tells the new owner that a price is parked. */
+    private void parkPriceAndDeployFix(Fanout<MemoryTransaction> api) {
+        failingUntil = scheduler.now() + 3 * SECOND;
+        failingType = "product";
+        failure = Outcome.park("rejected");
+        append(api, true);
+        pass(3 * SECOND);
+        restart();
     }
 
     private void restart() {
@@ -133,25 +198,39 @@ final class JoinPhase {
             store.cut();
             store.close();
         };
-        engine(store).start();
+        engine(store, process).start();
     }
 
-    private Fanout<MemoryTransaction> engine(MemoryStore store) {
-        return Fanout.builder(store).codec(new IntegerCodec()).stream(
+    private Fanout<MemoryTransaction> engine(MemoryStore store, CoroutineProcess process) {
+        Settings settings = statementNanos > 0 ? Settings.defaults().slabRecords(SMALL_BATCH) : Settings.defaults();
+        return Fanout.builder(store).codec(new IntegerCodec()).settings(settings).stream(
                         "sales", stream -> stream.entities("product", "order"))
-                .child(
-                        CHILD,
-                        child -> (isPerEvent ? child.transactionPerEvent() : child)
-                                .of("sales")
-                                .transactional(new Values()))
+                .child(CHILD, child -> withOptions(child.of("sales").transactional(new Values(process))))
                 .build();
     }
 
+    private ChildSpec<MemoryTransaction> withOptions(ChildSpec<MemoryTransaction> plain) {
+        ChildSpec<MemoryTransaction> child = isPerEvent ? plain.transactionPerEvent() : plain;
+        child = filterSuggestsOneType ? child.filter(Filter.type("order.*")) : child;
+        return declaresJoin ? child.joins(true) : child;
+    }
+
     private final class Values implements TransactionalProjection<MemoryTransaction> {
+        private final CoroutineProcess process;
+
+        Values(CoroutineProcess process) {
+            this.process = process;
+        }
+
         @Override
         public Outcome apply(Event event, MemoryTransaction tx) throws SQLException {
+            awaitAnswer(statementNanos);
             if (scheduler.now() < downUntil) {
-                throw new SQLException("the database fails", state);
+                switch (outage) {
+                    case REFUSED_STATEMENT -> throw new SQLException("the database fails", state);
+                    case EXHAUSTED_POOL -> throw new SQLTransientConnectionException("no connection is available");
+                    case LOCKED_TABLE -> awaitAnswer(downUntil - scheduler.now());
+                }
             }
             if (scheduler.now() < failingUntil && event.entity().type().startsWith(failingType)) {
                 return failure;
@@ -159,8 +238,17 @@ final class JoinPhase {
             String value = event.payload().json();
             tx.put(
                     event.entity().id(),
-                    event.type().equals("priced") ? value : tx.get("p" + value).orElse(""));
+                    event.type().equals("order.priced")
+                            ? value
+                            : tx.get("p" + value).orElse(""));
             return Outcome.applied();
+        }
+
+        /** Fails as pgJDBC does if the handler's timeout comes first. */
+        private void awaitAnswer(long nanos) throws SQLException {
+            if (nanos > 0 && !process.sleep(nanos)) {
+                throw new SQLException("the server has not answered", "08006", new SocketTimeoutException());
+            }
         }
 
         @Override
@@ -200,8 +288,9 @@ final class JoinPhase {
         if (!holds) {
             violations.violated(
                     Invariant.APPEND_ORDER,
-                    "expected that " + expectation + ": otherFailures=" + hasOtherFailures + " failure="
-                            + scheduler.failure());
+                    "expected that " + expectation + ": otherFailures=" + hasOtherFailures + " filterSuggestsOneType="
+                            + filterSuggestsOneType + " declaresJoin=" + declaresJoin + " tenants=" + tenants
+                            + " statementNanos=" + statementNanos + " failure=" + scheduler.failure());
         }
     }
 }

@@ -5,6 +5,7 @@ import dev.fanout.testkit.simulation.Fault;
 import dev.fanout.testkit.simulation.InstanceFlowPhase;
 import dev.fanout.testkit.simulation.Invariant;
 import dev.fanout.testkit.simulation.OneFlowPhase;
+import dev.fanout.testkit.simulation.OneJoinPhase;
 import dev.fanout.testkit.simulation.OneSlowHandlerPhase;
 import dev.fanout.testkit.simulation.Options;
 import dev.fanout.testkit.simulation.Use;
@@ -94,6 +95,27 @@ enum BrokenEngine {
             "dev.fanout.internal.cursor.OrderMonitor",
             "return warning;",
             "return null;",
+            Use.APPEND_ORDER),
+
+    STATEMENT_TIMEOUT_NOT_HELD(
+            "other entities pass an event of a joining child whose statement has reached the timeout",
+            "dev.fanout.internal.failure.FailurePolicy",
+            "statementTimeout(failure) == null",
+            "true",
+            Use.APPEND_ORDER),
+
+    TENANTS_PASS_CATALOGUE(
+            "tenants of a joining child take turns although they share the default tenant's entities",
+            "dev.fanout.internal.dispatch.EntityTypes",
+            "hasDefaultTenant && hasOtherTenant",
+            "false",
+            Use.APPEND_ORDER),
+
+    PARKED_TYPE_FORGOTTEN(
+            "a new owner ignores parked events if the child's filter suggests one entity type",
+            "dev.fanout.internal.cursor.OrderMonitor",
+            "kind.joins(true)",
+            "kind.joins(false)",
             Use.APPEND_ORDER),
 
     INCLUSION_NOT_FENCED(
@@ -486,7 +508,14 @@ enum BrokenEngine {
         if (flowProperty != null) {
             return OneFlowPhase.class;
         }
-        return callBound != null ? OneSlowHandlerPhase.class : OneSeed.class;
+        return switch (this) {
+            case OUTAGE_NOT_HELD,
+                    BROKEN_ORDER_FORGOTTEN,
+                    STATEMENT_TIMEOUT_NOT_HELD,
+                    TENANTS_PASS_CATALOGUE,
+                    PARKED_TYPE_FORGOTTEN -> OneJoinPhase.class;
+            default -> callBound != null ? OneSlowHandlerPhase.class : OneSeed.class;
+        };
     }
 
     /** Returns whether a violation of the invariant with this sentence counts as the detection of this mutant. */
