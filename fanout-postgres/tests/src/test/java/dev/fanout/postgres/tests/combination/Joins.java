@@ -22,7 +22,7 @@ import javax.sql.DataSource;
 
 /**
  * Three children that join entities, on a stream that is partitioned by tenant. The one with a strict order fails some
- * events twice, live and again in a replay. Another meets a missing table at some events. The second release adds a
+ * events twice, live and again in a replay. Another meets a missing table at some events, and the third declares its join. The second release adds a
  * fourth child from the history of a stream that includes theirs.
  */
 final class Joins {
@@ -49,7 +49,9 @@ final class Joins {
                 c -> c.of(Sales.STREAM)
                         .transactional(new RevenueTable(dataSource, STRICT, this::failSome))
                         .strictOrder());
-        builder.child(TYPED, c -> withHandlers(c.of(Sales.STREAM), new RevenueTable(dataSource, TYPED, event -> {})));
+        builder.child(
+                TYPED,
+                c -> withHandlers(c.of(Sales.STREAM).joins(true), new RevenueTable(dataSource, TYPED, event -> {})));
         if (release > 1) {
             builder.stream("all-sales", s -> s.including(Sales.STREAM));
             builder.child(
