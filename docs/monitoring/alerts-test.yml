@@ -285,6 +285,23 @@ tests:
               description: Run fanout status. Let the child catch up, or raise the stream's retention.
       - {alertname: FanoutRetentionNear, eval_time: 90m, exp_alerts: *a9}
 
+  - name: FanoutOrderBroken is quiet when healthy, fires, and ends with the warning
+    interval: 1m
+    input_series:
+      - series: fanout_order_broken{job="shop", instance="a", child="revenue"}
+        values: 0x9 1x90 0x20
+    alert_rule_test:
+      - {alertname: FanoutOrderBroken, eval_time: 5m}
+      - alertname: FanoutOrderBroken
+        eval_time: 30m
+        exp_alerts: &order
+          - exp_labels: {job: "shop", child: "revenue", severity: "warning"}
+            exp_annotations:
+              summary: "revenue may have wrong rows, because it got events out of order"
+              description: Run fanout status for the cause, then fanout rebuild revenue. If the child joins nothing, declare joins(false).
+      - {alertname: FanoutOrderBroken, eval_time: 90m, exp_alerts: *order}
+      - {alertname: FanoutOrderBroken, eval_time: 110m}
+
   - name: FanoutQueueDeadItems is quiet when healthy, fires, and stays firing
     interval: 1m
     input_series:

@@ -162,6 +162,14 @@ groups:
           summary: "{{ $labels.child }} is about to lose events to retention"
           description: Run fanout status. Let the child catch up, or raise the stream's retention.
 
+      - alert: FanoutOrderBroken
+        expr: max by (job, child) (fanout_order_broken) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.child }} may have wrong rows, because it got events out of order"
+          description: Run fanout status for the cause, then fanout rebuild {{ $labels.child }}. If the child joins nothing, declare joins(false).
+
       - alert: FanoutQueueDeadItems
         expr: max by (job, child) (fanout_queue_dead_items) > 0
         labels:

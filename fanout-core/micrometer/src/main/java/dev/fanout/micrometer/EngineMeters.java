@@ -50,6 +50,7 @@ final class EngineMeters {
     private volatile Set<String> throttled = Set.of();
     private volatile List<Status.Severity> reported = List.of();
     private volatile List<Status.Problem> diagnosed = List.of();
+    private volatile Set<String> orderBroken = Set.of();
 
     EngineMeters(
             StatusPoller poller,
@@ -155,6 +156,10 @@ final class EngineMeters {
             diagnosed = found.stream()
                     .filter(isFault.or(problem -> problem.severity() == Status.Severity.ERROR))
                     .toList();
+            orderBroken = status.problems().stream()
+                    .filter(problem -> problem.kind().equals("order_broken"))
+                    .map(problem -> problem.subject().replaceFirst("@.*", ""))
+                    .collect(Collectors.toSet());
             queues.update(statistics);
             rates.update(limits);
             throttled = limits.stream()
@@ -209,6 +214,10 @@ final class EngineMeters {
                 "1 if retention is about to remove events that the child has not read",
                 () -> Math.min(1, diagnosed("retention_near", name)));
         child.gauge(
+                "fanout.order.broken",
+                "1 if a read model that joins entities may be wrong, in any generation of the child",
+                () -> orderBroken(name));
+        child.gauge(
                 "fanout.throttled",
                 "1 if the child, its rebuild or one of its instances waits for a rate limit",
                 () -> throttled(name));
@@ -243,6 +252,14 @@ final class EngineMeters {
                 .mapToInt(problem -> problem.severity() == Status.Severity.ERROR ? 2 : 1)
                 .max()
                 .orElse(0);
+    }
+
+    /** Only the child's own name has the warning, so that a rebuild's {@code search@2} raises no second alert. */
+    private double orderBroken(String child) {
+        if (!poller.isFresh()) {
+            return Double.NaN;
+        }
+        return orderBroken.contains(child) ? 1 : 0;
     }
 
     /** A new generation such as {@code search@2} has the limits of its child. */

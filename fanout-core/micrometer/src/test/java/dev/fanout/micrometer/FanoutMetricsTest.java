@@ -17,6 +17,7 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.LagLimits;
 import dev.fanout.Outcome;
 import dev.fanout.Queue;
+import dev.fanout.Status;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TcpProxy;
@@ -167,6 +168,26 @@ class FanoutMetricsTest {
         fanout.restored();
 
         awaitValue("fanout_needs_rebuild{child=\"view\"}", 1);
+    }
+
+    @Test
+    void a_broken_order_shows_for_any_generation_of_its_child_and_stays_advice() {
+        Fanout<Connection> fanout =
+                started(b -> b.child("view", c -> c.of("orders").transactional((event, tx) -> Outcome.applied()))
+                        .child("views", c -> c.of("orders").transactional((event, tx) -> Outcome.applied())));
+        for (String subject : new String[] {"view", "view@2"}) {
+            awaitValue("fanout_order_broken{child=\"view\"}", 0);
+            fanout.report(
+                    new Status.Problem("order_broken", subject, Status.Severity.WARNING, "a cause", "a remedy"),
+                    Duration.ofHours(1));
+
+            awaitValue("fanout_order_broken{child=\"view\"}", 1);
+            awaitValue("fanout_order_broken{child=\"views\"}", 0);
+            awaitValue("fanout_severity", 0);
+            awaitValue("fanout_problem_warnings", 0);
+            fanout.resolve("order_broken", subject);
+        }
+        awaitValue("fanout_order_broken", 0);
     }
 
     @Test
