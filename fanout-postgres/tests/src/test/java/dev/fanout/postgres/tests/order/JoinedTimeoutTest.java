@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks which timeouts hold the partition of a projection that values each order at the price of the moment. */
 @FanoutTest
@@ -116,10 +117,18 @@ class JoinedTimeoutTest {
         assertOrderPassesWithWarning();
     }
 
-    @Test
-    void a_call_that_ignores_the_interrupt_until_it_has_lost_its_connection_holds_nothing() throws Exception {
+    /** The first statement gets the server's reason for ending the session, and the next finds a closed connection. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_call_that_ignores_the_interrupt_until_it_has_lost_its_connection_holds_nothing(boolean checksConnection)
+            throws Exception {
         start(Handler.THROWS, Settings.defaults().leaseLength(Duration.ofSeconds(6)));
-        beforePrice = this::hangUntilDisconnected;
+        beforePrice = tx -> {
+            hangUntilDisconnected(tx);
+            if (checksConnection) {
+                assertThat(tx.isValid(1)).isFalse();
+            }
+        };
         sell(1);
 
         assertOrderPassesWithWarning();
