@@ -78,8 +78,9 @@ record MemoryItemRetries(MemoryDatabase database, NodeConnection nodeConnection)
 
     @Override
     public List<Failing> failing(String queue) {
+        Instant now = database.clock.instant();
         return nodeConnection.read(() -> active(queue)
-                .flatMap(row -> failing(row).stream())
+                .flatMap(row -> failing(row, now).stream())
                 .sorted(Comparator.comparing(Failing::age)
                         .reversed()
                         .thenComparingLong(one -> one.instance().no()))
@@ -87,8 +88,7 @@ record MemoryItemRetries(MemoryDatabase database, NodeConnection nodeConnection)
                 .toList());
     }
 
-    private Optional<Failing> failing(InstanceRow row) {
-        Instant now = database.clock.instant();
+    private Optional<Failing> failing(InstanceRow row, Instant now) {
         List<ClaimTable.UnsettledItem> failed = database.claims.retrying(row.no(), now).stream()
                 .filter(entry -> !entry.cause().isEmpty() && !entry.cause().equals(SelectiveClaims.DEFERRED))
                 .toList();
