@@ -90,9 +90,8 @@ public enum ProblemKind {
             A read model that joins entities may be wrong, because an event [passed one of another entity
             type](failures.md#a-read-model-in-postgresql), or a repartition gave up a strict order. The cause names the
             first such event. The subject is `CHILD`, or `CHILD@N` for a later generation.
-            Remedy: Fix the failure and rebuild the child, which ends the warning. If a line precedes its order and fails on a
-            foreign key, first let its handler insert the missing row. Declare `strictOrder` to prevent the warning. If the
-            child joins nothing, declare `joins(false)`."""),
+            Remedy: Fix the failure, even a line's foreign key to a later order, and rebuild the child. Declare `strictOrder` to
+            prevent the warning, or `joins(false)` if the child joins nothing."""),
     RETENTION_NEAR(Rule.WARNING_BUT_UNHEALTHY, """
             A child or queue instance is about to lose an unread event, which has used 80% of the retention.
             Remedy: Let it catch up, or declare a longer [retention](children.md#retention) and restart a node."""),
