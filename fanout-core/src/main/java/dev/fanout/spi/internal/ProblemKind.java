@@ -107,8 +107,8 @@ public enum ProblemKind {
             child or record. The starter names a default stream after its entity type, such as `order`.
             Remedy: Use the name that the problem suggests, or set the stream's `entities`."""),
     HISTORY_EXPIRES(Rule.ADVICE, """
-            A `@FanoutHandler` has `@OnReset`, but its default stream keeps only a window of the history, so a rebuild
-            is refused. The subject is the handler.
+            A `@FanoutHandler` has `@OnReset` or `fromHistory`, but its default stream keeps only a window of the
+            history, so a rebuild is refused. The subject is the handler.
             Remedy: Set the `history` property that the problem names to `all`, or to the window that you intend."""),
     HIBERNATE_CACHE(Rule.ADVICE, """
             A [loader](document-loaders.md#spring-boot) reads Hibernate's second-level cache, so its documents can be

@@ -307,11 +307,8 @@ public final class HandlerRegistry
     }
 
     private void checkStreams(Fanout<?> fanout) {
-        for (HandlerDefinition handler : handlers) {
-            if (handler.canReset() && defaultStreams != null) {
-                new ExpiringHistory(fanout, defaultStreams, handler.name())
-                        .check(factory.getBean(StatusWarnings.class));
-            }
+        if (defaultStreams != null) {
+            new ExpiringHistory(fanout, defaultStreams).check(handlers, factory.getBean(StatusWarnings.class));
         }
         factory.getBean(FanoutProperties.class).streams().forEach((name, stream) -> {
             if (stream.entities().isEmpty() && subscribedStreams().noneMatch(name::equals)) {
