@@ -15,6 +15,7 @@ import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.postgres.internal.topology.InclusionStatements;
 import dev.fanout.spi.Blocks;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Queues;
@@ -30,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +44,7 @@ public final class PostgresQueueInstances implements Queues {
     private final StoreContext storeContext;
     private final PooledConnectionRunner connectionRunner;
     private final Statements statements;
+    private final Set<String> checkedQueues = ConcurrentHashMap.newKeySet();
 
     public PostgresQueueInstances(StoreContext storeContext) {
         this.storeContext = storeContext;
@@ -71,7 +74,13 @@ public final class PostgresQueueInstances implements Queues {
             }
             checkStarts(connection, lockedQueue.stream(), instances);
             checkPassedSets(connection, lockedQueue, instances);
-            return OptionalInt.of(register(connection, lockedQueue, instances));
+            int added = register(connection, lockedQueue, instances);
+            if (added > 0
+                    && instances.stream().anyMatch(one -> one.spec().start() instanceof Start.Beginning)
+                    && checkedQueues.add(queue)) {
+                new InclusionStatements(statements).warnOfLateLog(connection, queue, true);
+            }
+            return OptionalInt.of(added);
         });
     }
 

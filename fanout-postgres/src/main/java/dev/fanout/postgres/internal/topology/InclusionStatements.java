@@ -4,17 +4,23 @@ package dev.fanout.postgres.internal.topology;
 import dev.fanout.StreamSpec;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Statements;
+import dev.fanout.spi.Declaration;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.internal.InclusionRules;
 import dev.fanout.spi.internal.Inclusions;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Reads and changes the {@link Inclusions} in the caller's transaction, which MUST have locked all streams for a change. */
 public record InclusionStatements(Statements statements) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(InclusionStatements.class);
 
     /** A stream whose sources are not all in effect. {@code missed} says whether events were appended since it declared them. */
     public record Pending(int stream, int lane, boolean rebuilding, boolean missed) {}
@@ -105,6 +111,33 @@ public record InclusionStatements(Statements statements) {
                 statements.prepare(connection, "jdbc/require-version", "jdbc/drop-needless-rollback-warning")) {
             call.add(false);
             return call.results().all(row -> row.getBoolean(1)).contains(true);
+        }
+    }
+
+    /** Logs that a newly attached {@code fromBeginning()} child lacks the events from before its stream's inclusions. */
+    void warnOfLateLog(Connection connection, Declaration.Child child) throws SQLException {
+        if (child.fromBeginning() && !child.epoch().startsWith(Inclusions.AWAITING)) {
+            warnOfLateLog(connection, child.name(), false);
+        }
+    }
+
+    /** Does the same for a child by name. For a queue's instance, it skips a queue that had the warning when it was attached. */
+    public void warnOfLateLog(Connection connection, String child, boolean forInstance) throws SQLException {
+        try (NamedStatement call = statements.prepare(connection, "topology/read-earlier-sources")) {
+            call.add(child).add(!forInstance);
+            ResultSet row = call.executeQuery();
+            if (row.next()) {
+                LOG.warn(
+                        "child '{}' gets no events from before stream '{}' included {}, because fromBeginning() reads only"
+                                + " that stream's log. {}",
+                        child,
+                        row.getString(1),
+                        List.of((String[]) row.getArray(3).getArray()),
+                        row.getBoolean(2)
+                                ? "To get those that the logs retain, declare one such child for each included stream, under new names."
+                                : "To get them, run `fanout rebuild " + child
+                                        + "`, or declare fromHistory() under a new name.");
+            }
         }
     }
 
