@@ -66,7 +66,7 @@ public final class OutdatedRoutes {
                     if (Collections.disjoint(
                             Inclusions.roots(missed.no(), sources),
                             routes.stream().map(Layout.Stream::no).toList())) {
-                        store.distances().report(problem(missed.name(), type, routes), ProblemKind.UNTIL_RESOLVED);
+                        store.distances().report(problem(store, missed, type, routes), ProblemKind.UNTIL_RESOLVED);
                     }
                     return true;
                 })
@@ -75,15 +75,18 @@ public final class OutdatedRoutes {
                                 && reported.remove(List.of(missed.no(), type)));
     }
 
-    public static Problem problem(String stream, String entityType, List<Layout.Stream> others) {
+    public static Problem problem(Store<?> store, Layout.Stream own, String entityType, List<Layout.Stream> others) {
+        String stream = own.name();
         return ProblemKind.EVENTS_NOT_ROUTED.problem(
                 stream,
                 "stream '" + stream + "' lacks events of the entity type '" + entityType + "', which another process"
                         + " appended only to other streams. A rebuild does not replay them",
-                "If its children need them, "
+                "If a child needs them, "
                         + RemedyText.including(
-                                stream, others.stream().map(Layout.Stream::name).toList())
-                        + ", and rebuild the children. Afterwards, or at once if the process selects its streams on purpose,"
-                        + " run `fanout resolve events_not_routed " + stream + "`.");
+                                store,
+                                own,
+                                others.stream().map(Layout.Stream::name).toList())
+                        + ". Then rebuild the child, unless you replace it. Afterwards, or at once if the process selects"
+                        + " its streams on purpose, run `fanout resolve events_not_routed " + stream + "`.");
     }
 }

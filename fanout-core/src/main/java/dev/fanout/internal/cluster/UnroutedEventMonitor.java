@@ -73,12 +73,12 @@ final class UnroutedEventMonitor {
 
     /** A child that has had its backfill does not get the history of what its stream gains later. */
     private void checkHistory(Layout.Attachment child, Added opened, Survey survey) {
-        String own = survey.layout().stream(child.stream()).orElseThrow().name();
+        Layout.Stream own = survey.layout().stream(child.stream()).orElseThrow();
         List<String> others = survey.layout().streams().stream()
                 .filter(other -> other.no() != child.stream())
-                .filter(other -> opened.sources().contains(new Source(own, other.name()))
+                .filter(other -> opened.sources().contains(new Source(own.name(), other.name()))
                         || other.entityTypes().stream()
-                                .anyMatch(type -> opened.routes().contains(new Route(own, type))))
+                                .anyMatch(type -> opened.routes().contains(new Route(own.name(), type))))
                 .filter(other -> survey.heads().entrySet().stream()
                         .anyMatch(head -> head.getKey().stream() == other.no() && head.getValue() > 0))
                 .map(Layout.Stream::name)
@@ -117,7 +117,7 @@ final class UnroutedEventMonitor {
                         .isPresent()
                 && !Inclusions.roots(own.no(), Inclusions.sources(store)).contains(partition.stream())) {
             var others = layout.stream(partition.stream()).stream().toList();
-            store.distances().report(OutdatedRoutes.problem(own.name(), type, others), ProblemKind.UNTIL_RESOLVED);
+            store.distances().report(OutdatedRoutes.problem(store, own, type, others), ProblemKind.UNTIL_RESOLVED);
             return true;
         }
         return false;

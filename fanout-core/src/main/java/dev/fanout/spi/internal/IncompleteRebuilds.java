@@ -2,6 +2,7 @@
 package dev.fanout.spi.internal;
 
 import dev.fanout.Status.Problem;
+import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Store;
@@ -35,20 +36,20 @@ public final class IncompleteRebuilds {
     }
 
     /** Reports a child whose stream has gained the events of others after its backfill. */
-    public static void reportWidened(Store<?> store, Attachment child, String own, List<String> streams) {
+    public static void reportWidened(Store<?> store, Attachment child, Layout.Stream own, List<String> streams) {
         String subject = subject(child.child(), child.generation());
         Problem problem = ProblemKind.REBUILD_INCOMPLETE.problem(
                 subject,
                 "the child lacks the earlier events of the streams " + streams
                         + ", because it had its backfill before its stream got those",
-                "Unless it is declared already, " + RemedyText.including(own, streams) + "."
+                "Unless it is declared already, " + RemedyText.including(store, own, streams) + "."
                         + rebuildOrAccept(child.child(), subject));
         store.distances().report(problem, ProblemKind.UNTIL_RESOLVED);
     }
 
     private static String rebuildOrAccept(String child, String subject) {
-        return " Then run `fanout rebuild " + child + "`. If the child needs none of the missing events, run"
-                + " `fanout resolve rebuild_incomplete " + subject + "` instead.";
+        return " Then run `fanout rebuild " + child + "`. If you replace the child, or it needs none of the missing"
+                + " events, run `fanout resolve rebuild_incomplete " + subject + "` instead.";
     }
 
     /** Ends the report of a generation that was emptied or dropped. */

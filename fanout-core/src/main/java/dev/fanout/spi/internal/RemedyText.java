@@ -2,9 +2,12 @@
 package dev.fanout.spi.internal;
 
 import dev.fanout.EntityRef;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Store;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 
 /** Formats the values in a remedy, so that its commands and declarations work as printed. */
 public final class RemedyText {
@@ -31,6 +34,43 @@ public final class RemedyText {
     /** Returns the key of a named entry in a properties file. Spring Boot needs brackets around a name with a dot. */
     public static String property(String prefix, String name) {
         return prefix + (name.matches("[\\w-]+") ? "." + name : "[" + name.replace(":", "\\:") + "]");
+    }
+
+    /** Returns a clause that says how a stream's children get the events of others, in a way that {@link InclusionRules} accepts. */
+    public static String including(Store<?> store, Layout.Stream own, List<String> others) {
+        Layout layout = store.leases().survey().layout();
+        Map<Integer, List<Integer>> sources = Inclusions.sources(store);
+        List<Layout.Stream> all = layout.streams().stream()
+                .filter(one -> others.contains(one.name())
+                        || Inclusions.roots(own.no(), sources).contains(one.no()))
+                .toList();
+        List<Layout.Stream> hosts =
+                all.stream().filter(one -> sources.containsKey(one.no())).toList();
+        if (hosts.size() > 1
+                || all.stream()
+                        .anyMatch(one ->
+                                one.lane() != own.lane() || layout.feeding(one).isPresent())) {
+            return "import the current state of the entities of the streams " + others + " into stream '" + own.name()
+                    + "', which cannot include them";
+        }
+        // The starter names a default stream after an entity type, and may have to include it for a later handler.
+        boolean mustStaySource = own.entityTypes().contains(own.name())
+                || sources.values().stream().anyMatch(included -> included.contains(own.no()));
+        if (sources.containsKey(own.no()) || (hosts.isEmpty() && !mustStaySource)) {
+            return including(own.name(), others);
+        }
+        List<String> names = all.stream()
+                .filter(one -> !hosts.contains(one))
+                .map(Layout.Stream::name)
+                .sorted()
+                .toList();
+        return (hosts.isEmpty()
+                        ? "declare a new stream with `including(\"" + String.join("\", \"", names)
+                                + "\")` (the Spring Boot"
+                                + " starter does that for a new @FanoutHandler that names no stream)"
+                        : including(hosts.get(0).name(), names))
+                + ", replace the child with one that reads that stream and has a new name, fromHistory and an empty"
+                + " store, and detach the old child";
     }
 
     /** Returns a clause that tells the user to let a stream include others. */
