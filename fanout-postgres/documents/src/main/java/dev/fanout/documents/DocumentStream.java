@@ -246,7 +246,7 @@ public final class DocumentStream {
      * backfill, and of every refresh that was requested before this call. Also waits until a new self-gated child has
      * received the earlier documents.
      *
-     * @param child a child of the documents' stream, or of a stream below it
+     * @param child a child of the documents' stream, of a stream that includes it, or of a stream below either
      * @param timeout the maximum time to wait, while the database responds
      * @return {@code APPLIED}, {@code TIMED_OUT} or {@code REBUILDING}; or {@code PARKED} if the child has caught up but any
      *     document is failing or parked, or a refresh is held or failing. {@code PARKED} is returned at once while the
@@ -262,7 +262,7 @@ public final class DocumentStream {
      * Waits until a child has one document as it results from the changes that were committed before this call.
      * Also waits for earlier refreshes, but for the backfill only if the document does not exist yet.
      *
-     * @param child a declared child of the documents' stream, or of a stream below it
+     * @param child a declared child of the documents' stream, of a stream that includes it, or of a stream below either
      * @param id the document's {@linkplain Documents#id id}
      * @param timeout the maximum time to wait, while the database responds
      * @return the result; {@code PARKED} also if the document or a refresh is failing, a refresh is held, or the

@@ -2,6 +2,7 @@
 package dev.fanout.documents;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.Applied;
 import dev.fanout.FanoutListener;
@@ -12,6 +13,7 @@ import dev.fanout.testkit.TestDatabase;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -88,6 +90,67 @@ class WaitTest {
             assertThat(node.documents.awaitApplied("copy", linger.minusSeconds(2)))
                     .isEqualTo(Applied.APPLIED);
             assertThat(copied).anyMatch(json -> json.contains("lingered"));
+        }
+    }
+
+    @Test
+    void a_wait_covers_the_backfill_and_the_changes_of_a_child_of_an_including_stream() {
+        String name = Shop.documents().name();
+        try (Node node = new Node(database.pool(6), Shop.documents())) {
+            node.applied();
+        }
+        CountDownLatch proceed = new CountDownLatch(1);
+        List<String> joined = new CopyOnWriteArrayList<>();
+        try (Node node = new Node(
+                database.pool(8),
+                Shop.documents(),
+                b -> b.stream("orders", stream -> stream.entities("order")).stream(
+                                "both", stream -> stream.including(name, "orders"))
+                        .stream("unrelated", stream -> stream.including("orders"))
+                        .child("other", child -> child.of("unrelated").projection(event -> Outcome.applied()))
+                        .child(
+                                "joined",
+                                child -> child.of("both").fromHistory().projection(event -> {
+                                    proceed.await();
+                                    joined.add(event.payload().json());
+                                    return Outcome.applied();
+                                })))) {
+            try {
+                node.applied();
+                assertThat(node.documents.awaitApplied("joined", Duration.ofSeconds(1)))
+                        .isEqualTo(Applied.TIMED_OUT);
+            } finally {
+                proceed.countDown();
+            }
+            assertThat(node.documents.awaitApplied("joined", Node.PATIENCE)).isEqualTo(Applied.APPLIED);
+            assertThat(joined).hasSize(30);
+
+            database.execute("update product set name = 'all' where id = 1");
+            assertThat(node.documents.awaitApplied("joined", Node.PATIENCE)).isEqualTo(Applied.APPLIED);
+            assertThat(joined).hasSize(31);
+            database.execute("update product set name = 'one' where id = 1");
+            assertThat(node.documents.awaitApplied("joined", 1, Node.PATIENCE)).isEqualTo(Applied.APPLIED);
+            assertThat(joined).hasSize(32);
+
+            assertThatThrownBy(() -> node.documents.awaitApplied("other", Node.PATIENCE))
+                    .hasMessageContaining("does not read documents");
+        }
+    }
+
+    @Test
+    void a_wait_does_not_succeed_while_an_earlier_release_keeps_an_inclusion_from_taking_effect() {
+        try (Node old = new Node(database.pool(6), Shop.documents())) {
+            old.applied();
+            database.execute("update fanout.node set schema_version = 45");
+            try (Node node = new Node(
+                    database.pool(6),
+                    Shop.documents(),
+                    b -> b.stream(
+                                    "both",
+                                    stream -> stream.including(Shop.documents().name()))
+                            .child("tail", child -> child.of("both").projection(event -> Outcome.applied())))) {
+                assertThat(node.documents.awaitApplied("tail", Node.PATIENCE)).isEqualTo(Applied.PARKED);
+            }
         }
     }
 

@@ -62,6 +62,9 @@ public final class ChangeWaiter {
     /** The children from the stream of documents down to the awaited one. */
     private final List<String> path = new ArrayList<>();
 
+    /** Whether the path starts at a stream that includes the documents' stream instead. */
+    private boolean included;
+
     /** Creates a waiter for {@link #awaitResolved()} alone. */
     public ChangeWaiter(OpenDefinition context, Duration timeout) {
         this.deadline = System.nanoTime() + Math.min(TimeUnit.NANOSECONDS.convert(timeout), Long.MAX_VALUE / 2);
@@ -80,9 +83,11 @@ public final class ChangeWaiter {
         Optional<Inspector.Child> step = topology.children().stream()
                 .filter(each -> each.stored().name().equals(child))
                 .findFirst();
+        String top = "";
         while (step.isPresent()) {
             path.add(0, step.get().stored().name());
             String stream = step.get().stored().stream();
+            top = stream;
             if (stream.equals(context.name())) {
                 return;
             }
@@ -91,8 +96,12 @@ public final class ChangeWaiter {
                             && !path.contains(each.stored().name()))
                     .findFirst();
         }
-        throw new IllegalArgumentException("child '" + FanoutException.oneLine(child) + "' does not read documents "
-                + context.name() + "; name a child of their stream");
+        included = context.call(tx -> Sql.texts(tx, context.sql().get("read-including"), context.name()))
+                .contains(top);
+        if (!included) {
+            throw new IllegalArgumentException("child '" + FanoutException.oneLine(child) + "' does not read documents "
+                    + context.name() + "; name a child of their stream, or of a stream that includes it");
+        }
     }
 
     /** Waits until the child has passed all documents that the earlier changes caused. */
@@ -165,7 +174,14 @@ public final class ChangeWaiter {
     /** A new child's cursor is at the head before it has any document. */
     private boolean awaitChildBackfill() {
         String child = path.get(path.size() - 1);
-        return pollAndFlush(child, () -> !ChildMonitor.awaitsBackfill(context, child));
+        return pollAndFlush(
+                child, () -> !(included ? hasState("backfill") : ChildMonitor.awaitsBackfill(context, child)));
+    }
+
+    private boolean hasState(String state) {
+        String query = context.sql().get("read-included-child");
+        return context.call(tx -> Sql.texts(tx, query, context.name(), path.get(path.size() - 1), path.get(0)))
+                .contains(state);
     }
 
     private Known known(String id) {
@@ -180,7 +196,7 @@ public final class ChangeWaiter {
 
     /** Must precede the barrier: if the triggers are repaired just before this check, the barrier finds the gap. */
     private boolean canMissChanges() {
-        if (context.replan().isPresent()) {
+        if (context.replan().isPresent() || (included && hasState("excluded"))) {
             return true;
         }
         return hasFaultyTrigger() && (!new TriggerWidening(context, context.plan()).run() || hasFaultyTrigger());
