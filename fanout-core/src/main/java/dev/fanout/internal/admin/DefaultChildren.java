@@ -342,7 +342,7 @@ public final class DefaultChildren<T> implements Children<T> {
                 attachment.generation(),
                 Stream.concat(
                                 Stream.ofNullable(pruned.get(UpstreamChain.rootStream(layout, attachment))),
-                                compacted.missingBefore(layout, attachment).stream())
+                                compacted.missingBefore(layout, attachment, true).stream())
                         .max(Instant::compareTo));
     }
 

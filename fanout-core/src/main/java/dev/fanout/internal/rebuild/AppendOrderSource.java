@@ -34,6 +34,7 @@ final class AppendOrderSource implements PageSource {
     private final OrderedHistory history;
     private final BackfillTarget target;
     private final BackfillCutoff cutoff;
+    private final CompactionCheck compactionCheck;
     private final int partitions;
 
     /** The partition's index in the current set; negative for a sealed partition, which has no entities. */
@@ -55,10 +56,16 @@ final class AppendOrderSource implements PageSource {
      */
     private boolean holdsCheckpoint;
 
-    AppendOrderSource(OrderedHistory history, BackfillTarget target, BackfillCutoff cutoff, Place from) {
+    AppendOrderSource(
+            OrderedHistory history,
+            BackfillTarget target,
+            BackfillCutoff cutoff,
+            CompactionCheck compactionCheck,
+            Place from) {
         this.history = history;
         this.target = target;
         this.cutoff = cutoff;
+        this.compactionCheck = compactionCheck;
         this.partitions = target.set().size();
         this.index = target.partition().partition() - target.set().first();
         this.upTo = index < 0 ? 0 : history.lastSequence();
@@ -100,13 +107,11 @@ final class AppendOrderSource implements PageSource {
                 last = read.last();
             }
         }
+        List<LogRecord> backfilled =
+                records.stream().filter(record -> !cutoff.isInTransit(record)).toList();
+        compactionCheck.onPage(records, backfilled);
         advanceTo(last);
-        return new BackfillPage(
-                records.stream().filter(record -> !cutoff.isInTransit(record)).toList(),
-                -after,
-                ALL,
-                examined,
-                holdsCheckpoint ? Then.CONTINUE : Then.CHECKPOINT);
+        return new BackfillPage(backfilled, -after, ALL, examined, holdsCheckpoint ? Then.CONTINUE : Then.CHECKPOINT);
     }
 
     /** Every partition sees every key, so each counts only its share as examined. */

@@ -7,33 +7,44 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.HistoryPolicies;
+import dev.fanout.spi.internal.Inclusions;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Determines which children miss the events that the policy {@code latest} has pruned.
  *
  * <p>That policy declares that an entity's newest event replaces the earlier ones. The declaration covers a child only
- * while it is the policy of the child's stream, or of the nearest stream upstream that has one.
+ * while it is the policy of the child's stream, or of the nearest stream upstream that has one. The policy of a source
+ * also covers the children of an including stream, unless they join entities and so may need a source's earlier states.
  *
  * @param cutoffs the time before which events are missing, by stream number
  * @param policies the current policies, by stream number
+ * @param sources the streams that each stream includes
  */
-public record CompactedStreams(Map<Integer, Instant> cutoffs, Map<Integer, HistoryPolicy> policies) {
+public record CompactedStreams(
+        Map<Integer, Instant> cutoffs, Map<Integer, HistoryPolicy> policies, Map<Integer, List<Integer>> sources) {
 
     /** Reads the current state from a store. */
     public static CompactedStreams read(Store<?> store) {
         return HistoryPolicies.of(store)
-                .map(stored -> new CompactedStreams(stored.compacted(), stored.policies()))
-                .orElseGet(() -> new CompactedStreams(Map.of(), Map.of()));
+                .map(stored -> new CompactedStreams(stored.compacted(), stored.policies(), Inclusions.sources(store)))
+                .orElseGet(() -> new CompactedStreams(Map.of(), Map.of(), Map.of()));
     }
 
     /** Returns the time before which a child's history lacks events that its policy promises to keep. */
-    public Optional<Instant> missingBefore(Layout layout, Attachment child) {
+    public Optional<Instant> missingBefore(Layout layout, Attachment child, boolean joins) {
+        int own = UpstreamChain.rootStream(layout, child);
         return keepsOnlyLatest(layout, child)
                 ? Optional.empty()
-                : Optional.ofNullable(cutoffs.get(UpstreamChain.rootStream(layout, child)));
+                : Inclusions.roots(own, sources).stream()
+                        .filter(root ->
+                                joins || root == own || !HistoryPolicy.latest().equals(policies.get(root)))
+                        .flatMap(root -> Stream.ofNullable(cutoffs.get(root)))
+                        .max(Instant::compareTo);
     }
 
     /** Returns whether the policy {@code latest} covers a child. */

@@ -111,8 +111,7 @@ public final class PartitionBackfill<T> {
         this.partition = backfillTarget.partition().partition();
         this.history = store.history();
         this.leaseGuard = cursorContext.leaseGuard();
-        this.compactionCheck = new CompactionCheck(
-                store, backfillTarget, childRuntime.childFilter(), childRuntime.upcasters(), ordered != null);
+        this.compactionCheck = new CompactionCheck(store, backfillTarget, childRuntime, ordered != null);
         var evidence = new BackfillEvidence(
                 store, backfillTarget, cursorContext.settings().undecidedFor());
         this.reader = new ResumableHistoryLogAdapter(

@@ -213,7 +213,7 @@ final class ResumableHistoryLogAdapter implements Log {
     private void next(int limit, long bytes) {
         if (source == null || (source instanceof AppendOrderSource && place.entity() > 0)) {
             source = ordered != null && place.entity() <= 0
-                    ? new AppendOrderSource(ordered, target, backfillCutoff, place)
+                    ? new AppendOrderSource(ordered, target, backfillCutoff, compactionCheck, place)
                     : new EntityOrderSource(history, target, backfillCutoff, compactionCheck, place);
         }
         BackfillPage read = source.next(limit, bytes);

@@ -44,7 +44,7 @@ class MemoryHistoryPolicies implements HistoryPolicies {
 
     @Override
     public Map<Integer, Instant> compacted() {
-        return connection.read(() -> tables.inclusions.spread(tables.rebuilds.compacted()));
+        return connection.read(() -> Map.copyOf(tables.rebuilds.compacted()));
     }
 
     @Override
