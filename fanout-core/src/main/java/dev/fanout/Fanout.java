@@ -521,6 +521,7 @@ public final class Fanout<T> implements AutoCloseable {
      * <p>For {@code lost_records}, {@code needs_rebuild}, {@code store_emptied}, {@code late_start} and
      * {@code document_child}, it accepts that the child's store is incomplete, until the next loss.
      * That needs the runner role. For {@code queue_lost_records}, it resets the counts of the queue's instances.
+     * For a stream's {@code events_not_routed}, the runner role accepts the reported entity type for the present children.
      *
      * @param kind the problem's kind
      * @param subject the problem's subject

@@ -36,6 +36,7 @@ public final class AppendRoutingTable {
     private final Map<String, TargetStreams> byType = new HashMap<>();
     private final Set<String> deleted = new TreeSet<>();
     private final Map<String, List<Layout.Stream>> undeclared = new HashMap<>();
+    private final Map<Integer, Set<String>> children;
 
     /** The streams that an append is routed to, and the names of those that this process declares. */
     public record TargetStreams(List<Layout.Stream> streams, Set<String> names) {
@@ -59,6 +60,10 @@ public final class AppendRoutingTable {
 
     private AppendRoutingTable(Layout layout) {
         this.layout = layout;
+        this.children = layout.attachments().stream()
+                .collect(Collectors.groupingBy(
+                        Layout.Attachment::stream,
+                        Collectors.mapping(Layout.Attachment::declared, Collectors.toSet())));
     }
 
     /**
@@ -84,8 +89,7 @@ public final class AppendRoutingTable {
                 .forEach(type ->
                         routingTable.byType.computeIfAbsent(type, key -> routingTable.streamsForType(key, declared)));
         for (Layout.Stream stream : layout.streams()) {
-            if (!routingTable.byName.containsKey(stream.name())
-                    && layout.attachments().stream().anyMatch(child -> child.stream() == stream.no())) {
+            if (!routingTable.byName.containsKey(stream.name()) && routingTable.children.containsKey(stream.no())) {
                 stream.entityTypes().stream()
                         .filter(routingTable.byType::containsKey)
                         .forEach(type -> routingTable
@@ -100,6 +104,10 @@ public final class AppendRoutingTable {
     /** Returns the streams with children that only other processes declare for an entity type that this one routes. */
     List<Layout.Stream> undeclaredCarriers(String entityType) {
         return undeclared.getOrDefault(entityType, List.of());
+    }
+
+    Set<String> children(Layout.Stream stream) {
+        return children.getOrDefault(stream.no(), Set.of());
     }
 
     /** Builds the routes like {@link #refresh(List, Layout)}, and adds those that the handlers of other processes need. */

@@ -8,6 +8,7 @@ import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.Throwables;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.AcceptedLosses;
 import dev.fanout.spi.internal.Inclusions;
 import dev.fanout.spi.internal.ProblemKind;
 import dev.fanout.spi.internal.RemedyText;
@@ -20,7 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Reports that this process routes an entity type past a newer stream that other processes declare for it, and that has children.
- * Thread-safe. It reports on another thread, once per stream and type, because an append never opens a connection.
+ * Thread-safe. It reports on another thread, once per stream, type and set of children, because an append never opens a connection.
  */
 public final class OutdatedRoutes {
 
@@ -52,29 +53,39 @@ public final class OutdatedRoutes {
                     // An older stream keeps its stored types, also after they have moved to this process's streams.
                     if (!followedTypes.contains(type)
                             && routes.stream().allMatch(route -> route.no() < missed.no())
-                            && reported.add(List.of(missed.no(), type))) {
-                        report(missed, type, routes);
+                            && reported.add(List.of(missed.no(), type, table.children(missed)))) {
+                        reportLater(missed, type, routes, table);
                     }
                 }
             }
         }
     }
 
-    private void report(Layout.Stream missed, String type, List<Layout.Stream> routes) {
+    private void reportLater(Layout.Stream missed, String type, List<Layout.Stream> routes, AppendRoutingTable table) {
         CompletableFuture<Boolean> unused = AsyncCalls.submit(store.platform(), () -> {
                     Map<Integer, List<Integer>> sources = Inclusions.sources(store);
                     if (Collections.disjoint(
                             Inclusions.roots(missed.no(), sources),
                             routes.stream().map(Layout.Stream::no).toList())) {
-                        store.distances().report(problem(store, missed, type, routes), ProblemKind.UNTIL_RESOLVED);
+                        report(missed, type, routes);
                     }
                     return true;
                 })
                 .exceptionally(failure ->
                         Throwables.chain(failure).stream().anyMatch(StoreUnavailableException.class::isInstance)
-                                && reported.remove(List.of(missed.no(), type)));
+                                && reported.remove(List.of(missed.no(), type, table.children(missed))));
     }
 
+    /** Reports that a stream lacks events that went to others, unless an operator has accepted that for all its children. */
+    public void report(Layout.Stream missed, String type, List<Layout.Stream> others) {
+        if (!store.extension(AcceptedLosses.class)
+                .map(losses -> losses.acceptsUnrouted(missed.no(), type))
+                .orElse(false)) {
+            store.distances().report(problem(store, missed, type, others), ProblemKind.UNTIL_RESOLVED);
+        }
+    }
+
+    /** The words {@code entity type 'NAME'} in the cause are a stored format: {@link AcceptedLosses#accept} looks for them. */
     public static Problem problem(Store<?> store, Layout.Stream own, String entityType, List<Layout.Stream> others) {
         String stream = own.name();
         return ProblemKind.EVENTS_NOT_ROUTED.problem(

@@ -117,7 +117,7 @@ final class UnroutedEventMonitor {
                         .isPresent()
                 && !Inclusions.roots(own.no(), Inclusions.sources(store)).contains(partition.stream())) {
             var others = layout.stream(partition.stream()).stream().toList();
-            store.distances().report(OutdatedRoutes.problem(store, own, type, others), ProblemKind.UNTIL_RESOLVED);
+            routes.report(own, type, others);
             return true;
         }
         return false;

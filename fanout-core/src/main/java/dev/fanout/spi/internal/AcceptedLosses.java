@@ -9,4 +9,7 @@ public interface AcceptedLosses {
 
     /** Hides a problem until the next loss. Does nothing for a kind that cannot be accepted, or during a rebuild in place. */
     void accept(ProblemKind kind, String subject);
+
+    /** Returns whether an operator has accepted, for every child of a stream, that it lacks events of an entity type. */
+    boolean acceptsUnrouted(int stream, String entityType);
 }

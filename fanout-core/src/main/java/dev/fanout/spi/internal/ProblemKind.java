@@ -392,7 +392,8 @@ public enum ProblemKind {
             A `@FanoutHandler` or a stream has missed events that went [only to other
             streams](changing-streams.md#add-or-remove-an-entity-type).
             Remedy: Declare the stream in the publisher, or let it include the others. If you intend this, set the
-            handler's `stream`, or append with `publish(..)`. Then run `fanout resolve`."""),
+            handler's `stream`, or append with `publish(..)`. Then run `fanout resolve`. A stream's report returns only
+            for another entity type or a new child."""),
     ITEMS_UNHANDLED(Rule.ERROR_BUT_HEALTHY, """
             In the last day, items became dead because no running release handles their types.
             Remedy: Deploy the handler and requeue, unless you removed it on purpose. Then run `fanout resolve`."""),

@@ -200,6 +200,25 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
         assertThat(problems()).containsExactly("late_start search");
     }
 
+    @Test
+    void unrouted_events_are_accepted_for_the_reported_entity_type_until_a_child_is_attached() {
+        assumeTrue(store.extension(AcceptedLosses.class).isPresent(), "the store does not implement AcceptedLosses");
+        AcceptedLosses losses = store.extension(AcceptedLosses.class).orElseThrow();
+        int stream = assets(0).stream();
+        ProblemKind kind = ProblemKind.EVENTS_NOT_ROUTED;
+        losses.accept(kind, "assets");
+        assertThat(losses.acceptsUnrouted(stream, "asset")).isFalse();
+
+        store.distances().report(kind.problem("assets", "lacks the entity type 'asset'", "Resolve it."), HOUR);
+        losses.accept(kind, "assets");
+        assertThat(losses.acceptsUnrouted(stream, "asset")).isTrue();
+        assertThat(losses.acceptsUnrouted(stream, "order")).isFalse();
+
+        attachments.detach("search");
+        attachments.attach(child("search", "assets", false));
+        assertThat(losses.acceptsUnrouted(stream, "asset")).isFalse();
+    }
+
     private void accept(ProblemKind kind) {
         Optional<AcceptedLosses> losses = store.extension(AcceptedLosses.class);
         assumeTrue(losses.isPresent(), "the store does not implement AcceptedLosses");

@@ -53,6 +53,7 @@ final class LayoutTable {
     final FilterHistoryTable filters;
 
     private final Map<String, Duration> replacedDelays = new HashMap<>();
+    private final Map<String, Set<String>> unrouted = new HashMap<>();
     private final UndoLog undoLog;
     private final Sequence streamNumbers;
     private final Sequence attachmentNumbers;
@@ -245,6 +246,7 @@ final class LayoutTable {
             filters.reattach(child.name(), child.filter());
         }
         undoLog.remove(replacedDelays, child.name());
+        undoLog.remove(unrouted, child.name());
         return attachment;
     }
 
@@ -356,6 +358,18 @@ final class LayoutTable {
         filters.rename(child, newName);
         undoLog.remove(replacedDelays, newName);
         Optional.ofNullable(replacedDelays.get(child)).ifPresent(delay -> undoLog.put(replacedDelays, newName, delay));
+        undoLog.put(unrouted, newName, unrouted(child));
+    }
+
+    /** Returns the entity types whose missing events an operator has accepted for a child. */
+    Set<String> unrouted(String child) {
+        return unrouted.getOrDefault(child, Set.of());
+    }
+
+    void acceptUnrouted(String child, String entityType) {
+        Set<String> types = new TreeSet<>(unrouted(child));
+        types.add(entityType);
+        undoLog.put(unrouted, child, types);
     }
 
     /** Reserves a declared former name that was never stored. */

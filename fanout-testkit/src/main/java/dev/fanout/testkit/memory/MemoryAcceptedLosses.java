@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.internal.AcceptedLosses;
 import dev.fanout.spi.internal.ProblemKind;
+import java.util.stream.Stream;
 
 /** Implements {@link AcceptedLosses} in memory. */
 record MemoryAcceptedLosses(MemoryDatabase database, NodeConnection nodeConnection) implements AcceptedLosses {
@@ -12,8 +14,32 @@ record MemoryAcceptedLosses(MemoryDatabase database, NodeConnection nodeConnecti
     public void accept(ProblemKind kind, String subject) {
         nodeConnection.writeAsync(() -> {
             database.layout.child(subject).ifPresent(child -> accept(kind, child.attachment()));
+            if (kind == ProblemKind.EVENTS_NOT_ROUTED) {
+                database.layout.layout().stream(subject).ifPresent(this::acceptUnrouted);
+            }
             return true;
         });
+    }
+
+    private void acceptUnrouted(Layout.Stream stream) {
+        String cause = database.problems
+                .cause(ProblemKind.EVENTS_NOT_ROUTED.id(), stream.name())
+                .orElse("");
+        stream.entityTypes().stream()
+                .filter(type -> cause.contains("entity type '" + type + "'"))
+                .forEach(type -> children(stream.no()).forEach(child -> database.layout.acceptUnrouted(child, type)));
+    }
+
+    @Override
+    public boolean acceptsUnrouted(int stream, String entityType) {
+        return nodeConnection.read(() -> children(stream)
+                .allMatch(child -> database.layout.unrouted(child).contains(entityType)));
+    }
+
+    private Stream<String> children(int stream) {
+        return database.layout.layout().attachments().stream()
+                .filter(child -> child.stream() == stream)
+                .map(Attachment::declared);
     }
 
     private void accept(ProblemKind kind, Attachment child) {

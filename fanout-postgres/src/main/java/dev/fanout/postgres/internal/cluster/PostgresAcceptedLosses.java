@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cluster;
 
+import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.spi.internal.AcceptedLosses;
 import dev.fanout.spi.internal.ProblemKind;
 import java.sql.PreparedStatement;
+import java.sql.SQLException;
 
 /** Records accepted losses in the tables {@code attachment} and {@code queue_instance}. */
 public record PostgresAcceptedLosses(StoreContext storeContext) implements AcceptedLosses {
@@ -18,8 +20,32 @@ public record PostgresAcceptedLosses(StoreContext storeContext) implements Accep
             case LATE_START -> run("cluster/accept-late-start", kind.id(), subject);
             case DOCUMENT_CHILD -> run("cluster/accept-late-children", kind.id(), subject);
             case QUEUE_LOST_RECORDS -> run("queue/accept-lost-records", subject);
+            case EVENTS_NOT_ROUTED -> {
+                if (holds("cluster/may-accept", call -> {})) {
+                    run("cluster/accept-unrouted", kind.id(), subject);
+                }
+            }
             default -> {}
         }
+    }
+
+    @Override
+    public boolean acceptsUnrouted(int stream, String entityType) {
+        return holds(
+                "cluster/accepts-unrouted", call -> call.set("stream", stream).set("type", entityType));
+    }
+
+    private interface Binder {
+        void bind(NamedStatement call) throws SQLException;
+    }
+
+    private boolean holds(String query, Binder binder) {
+        return storeContext.connectionRunner().autocommit("reading accepted losses", connection -> {
+            try (NamedStatement call = storeContext.statements().prepare(connection, query)) {
+                binder.bind(call);
+                return call.results().all(row -> row.getBoolean(1)).contains(true);
+            }
+        });
     }
 
     private void run(String name, String... arguments) {

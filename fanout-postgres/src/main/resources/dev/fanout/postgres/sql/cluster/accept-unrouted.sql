@@ -1,0 +1,11 @@
+-- Accepts for a stream's present children that it lacks events of the entity type that the report names (OutdatedRoutes.report).
+-- Parameters: 1 kind · 2 stream
+-- Reads: problem by primary key; stream, attachment (small) · Writes: attachment · Locks: those rows by ascending number
+with reported as (
+    select s.no, t.type from ${schema}.problem p join ${schema}.stream s on s.name = p.subject, pg_catalog.unnest(s.entity_types) t (type)
+     where p.kind = ? and p.subject = ? and pg_catalog.strpos(p.cause, 'entity type ''' || t.type || '''') > 0)
+update ${schema}.attachment a
+   set declared = a.declared || pg_catalog.jsonb_build_object('unrouted',
+           coalesce(a.declared -> 'unrouted', '{}') || pg_catalog.jsonb_build_object(r.type, true))
+  from reported r
+ where a.no = any (array(select d.no from ${schema}.attachment d where d.stream = r.no order by d.no for no key update))
