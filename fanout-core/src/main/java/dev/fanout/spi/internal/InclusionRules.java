@@ -90,7 +90,9 @@ public record InclusionRules(Layout layout, Map<Integer, List<Integer>> sources)
         return new StartRefusedException(
                 "child '" + child + "' cannot replay the history yet: its stream includes others"
                         + " only once the nodes of earlier releases have left and its rebuilds have ended, and the child must"
-                        + " first pass the events from before that");
+                        + " first pass the events from before that. If it is stuck on one of them, declare its"
+                        + " projection under a new child name (without renamedFrom), with fromHistory and a new, empty store."
+                        + " That child gets the whole history as replays. Then detach '" + child + "'");
     }
 
     private List<String> names(List<Integer> streams) {
