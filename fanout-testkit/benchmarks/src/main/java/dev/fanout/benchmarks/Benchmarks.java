@@ -34,6 +34,7 @@ public final class Benchmarks {
             new DepthFigure(),
             new RollupFigure(),
             new RebuildFigure(),
+            new InclusionFigure(),
             new DiskFigure(),
             new DocumentsFigure(),
             new AuditFigure());

@@ -27,7 +27,7 @@ public final class SmallRebuilder {
         }
     }
 
-    private static long inUse() {
+    static long inUse() {
         System.gc();
         return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
     }
