@@ -359,7 +359,7 @@ final class ChildProblemFinder {
                 + ", and then deploy " + target + " with renamedFrom(\"" + old.declared() + "\"), or renamedFrom = \""
                 + old.declared()
                 + "\" in an annotation. The events that the new name has received then repeat, also in a transactional child, so"
-                + " rebuild a read model afterwards. Only if it is obsolete, run `fanout detach "
+                + " rebuild a read model afterwards. Only if it is obsolete or was replaced, run `fanout detach "
                 + old.declared() + "`, which drops " + count(child.sum(Status.Child::pending), "unread event")
                 + (parked == 0 ? "" : " and " + count(parked, "parked event")) + ".";
     }

@@ -48,8 +48,8 @@ public final class IncompleteRebuilds {
     }
 
     private static String rebuildOrAccept(String child, String subject) {
-        return " Then run `fanout rebuild " + child + "`. If you replace the child, or it needs none of the missing"
-                + " events, run `fanout resolve rebuild_incomplete " + subject + "` instead.";
+        return " Then run `fanout rebuild " + child + "`, unless you replace the child, whose detach ends this warning. If it"
+                + " needs none of the missing events, run `fanout resolve rebuild_incomplete " + subject + "` instead.";
     }
 
     /** Ends the report of a generation that was emptied or dropped. */

@@ -70,7 +70,7 @@ public final class RemedyText {
                                 + " starter does that for a new @FanoutHandler that names no stream)"
                         : including(hosts.get(0).name(), names))
                 + ", replace the child with one that reads that stream and has a new name, fromHistory and an empty"
-                + " store, and detach the old child";
+                + " store, but no renamedFrom, and detach the old child";
     }
 
     /** Returns a clause that tells the user to let a stream include others. */
