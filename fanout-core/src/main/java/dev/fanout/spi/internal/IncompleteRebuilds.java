@@ -48,7 +48,8 @@ public final class IncompleteRebuilds {
     }
 
     private static String rebuildOrAccept(String child, String subject) {
-        return " Then run `fanout rebuild " + child + "`, unless you replace the child, whose detach ends this warning. If it"
+        return " Then run `fanout rebuild " + child
+                + "`, unless you replace the child, whose detach ends this warning. If it"
                 + " needs none of the missing events, run `fanout resolve rebuild_incomplete " + subject + "` instead.";
     }
 
