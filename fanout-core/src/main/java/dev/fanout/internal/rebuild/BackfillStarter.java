@@ -13,7 +13,6 @@ import dev.fanout.spi.History;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.Gains;
 import dev.fanout.spi.internal.Inclusions;
 import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
@@ -21,13 +20,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Puts inclusions into effect that had to wait, and starts the backfill of each new {@link ChildSpec#fromHistory()} child. Every
- * node that declares either runs it, and the store lets one of them succeed. It also runs the {@link GainChecker}.
+ * node that declares either runs it, and the store lets one of them succeed.
  *
  * @param <T> the store's transaction handle
  */
@@ -37,22 +34,16 @@ public final class BackfillStarter<T> implements Worker {
     private static final Duration REPORT_AFTER = Duration.ofSeconds(3);
     private static final Duration REPORT_FOR = Duration.ofSeconds(10);
 
-    /** Another process can add a source, which the layout does not show. */
-    private static final Duration CHECK_EVERY = Duration.ofSeconds(10);
-
     private final RebuildPlanner<T> planner;
-    private final GainChecker<T> gains;
     private final Store<T> store;
     private final boolean includes;
     private volatile boolean signalled;
-    private volatile @Nullable Layout checked;
     private Set<String> reported = Set.of();
     private long waitingSince;
     private boolean waits;
 
     public BackfillStarter(RebuildPlanner<T> planner) {
         this.planner = planner;
-        this.gains = new GainChecker<>(planner);
         this.store = planner.store();
         this.includes = planner.engineConfig().streams().stream()
                 .anyMatch(stream -> !stream.included().isEmpty());
@@ -62,14 +53,7 @@ public final class BackfillStarter<T> implements Worker {
     public boolean isDue(Layout layout) {
         boolean isFirst = !signalled;
         signalled = true;
-        boolean mayHaveGained = checksGains() && !layout.equals(checked);
-        checked = mayHaveGained ? layout : checked;
-        return (includes && isFirst) || mayHaveGained || !awaiting(layout).isEmpty();
-    }
-
-    private boolean checksGains() {
-        return planner.childRegistry().all().stream().anyMatch(ChildSpec::isFromHistory)
-                && store.extension(Gains.class).isPresent();
+        return (includes && isFirst) || !awaiting(layout).isEmpty();
     }
 
     private List<Attachment> awaiting(Layout layout) {
@@ -86,10 +70,7 @@ public final class BackfillStarter<T> implements Worker {
     @Override
     public NextStep step() {
         Inclusions inclusions = store.extension(Inclusions.class).orElseThrow();
-        Set<Integer> pending = inclusions.activate(planner.childRegistry().all().stream()
-                .filter(ChildSpec::isFromHistory)
-                .map(ChildSpec::name)
-                .collect(Collectors.toSet()));
+        Set<Integer> pending = inclusions.activate();
         Layout layout = store.leases().survey().layout();
         Map<String, String> causes = new HashMap<>();
         for (Attachment child : awaiting(layout)) {
@@ -107,11 +88,7 @@ public final class BackfillStarter<T> implements Worker {
                                 + " releases have left and its rebuilds have ended. Its children without fromHistory()"
                                 + " then need a rebuild"));
         report(causes);
-        if (checksGains() && gains.step(layout)) {
-            return NextStep.NOW;
-        }
-        NextStep idle = checksGains() ? NextStep.idleFor(CHECK_EVERY) : NextStep.ON_SIGNAL;
-        return causes.isEmpty() ? idle : NextStep.after(RETRY);
+        return causes.isEmpty() ? NextStep.ON_SIGNAL : NextStep.after(RETRY);
     }
 
     private void backfill(Inclusions inclusions, Attachment child, Layout layout) {
