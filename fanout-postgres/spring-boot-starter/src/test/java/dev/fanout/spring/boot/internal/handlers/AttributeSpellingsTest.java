@@ -62,6 +62,7 @@ class AttributeSpellingsTest {
             rate = "${rate:}",
             timeout = "${timeout:}",
             rebuildRate = "${rebuildRate:}",
+            joins = "${joins:}",
             concurrency = "${concurrency:1}")
     static class View {
         @OnEvent
@@ -88,6 +89,7 @@ class AttributeSpellingsTest {
                 delay = "${delay:0}",
                 retrySchedule = "${retrySchedule:}",
                 concurrency = "${concurrency:}",
+                joins = "${joins:}",
                 timeout = "${timeout:}")
         void on(Placed event) {}
     }
@@ -124,6 +126,10 @@ class AttributeSpellingsTest {
             case "rate", "rebuildRate" -> {
                 assertAlike(attribute, "5/min", "5/min ", "5/60s");
                 assertThatThrownBy(() -> declare(attribute, "5")).hasMessageContaining(named);
+            }
+            case "joins" -> {
+                assertAlike(attribute, "false", "FALSE", " false ");
+                assertThatThrownBy(() -> declare(attribute, "no")).hasMessageContaining(named);
             }
             default -> throw new AssertionError("add the spellings of " + attribute);
         }
@@ -172,7 +178,12 @@ class AttributeSpellingsTest {
 
     private static List<Object> settings(ChildSpec<?> child) {
         return Arrays.asList(
-                child.delay(), child.timeout(), child.retryIntervals(), child.concurrency(), child.rates());
+                child.delay(),
+                child.timeout(),
+                child.retryIntervals(),
+                child.concurrency(),
+                child.rates(),
+                child.declaredJoins());
     }
 
     private static DeclaredBean bean(Class<?> type, MockEnvironment environment) {
