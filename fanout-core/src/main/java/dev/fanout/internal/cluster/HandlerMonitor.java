@@ -144,7 +144,7 @@ public final class HandlerMonitor {
                 "running processes" + (applications.isEmpty() ? "" : " of " + applications)
                         + " declare different handlers named '" + name
                         + "'. These share one position, so one misses events",
-                "If they are two services, give '" + name + "' another name in the one that added it last, without"
+                "If they are two services, rename the handler '" + name + "' in the one that added it last, without"
                         + " renamedFrom, and deploy that. If they are two releases, finish the rollout."
                         + (applications.isEmpty() && origins.containsKey(name)
                                 ? " Set spring.application.name, so that fanout can tell them apart."
@@ -156,8 +156,8 @@ public final class HandlerMonitor {
                 name,
                 "application '" + first
                         + "' used this name first, for other event types. The handler stops at those events, to keep them",
-                "If they are two services, give '" + name
-                        + "' another name in the later one, without renamedFrom, and deploy that."
+                "If they are two services, rename the handler '" + name
+                        + "' in the later one, without renamedFrom, and deploy that."
                         + (origins.containsKey(name)
                                 ? " If it replaces the first, start it once with spring.application.name=" + first + "."
                                 : ""));
