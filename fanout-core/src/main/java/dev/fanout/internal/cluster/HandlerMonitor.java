@@ -46,13 +46,7 @@ public final class HandlerMonitor {
         this.filters = filters;
         this.leaseLength = config.settings().leaseLength();
         this.validity = leaseLength.plus(config.settings().reconcileInterval());
-        this.unrouted = new UnroutedEventMonitor(
-                store,
-                routes,
-                config.children().stream()
-                        .filter(ChildSpec::isFromHistory)
-                        .map(ChildSpec::name)
-                        .toList());
+        this.unrouted = new UnroutedEventMonitor(store, routes);
         for (Handler handler : config.handlers().handlers()) {
             ChildSpec<?> child = config.children().stream()
                     .filter(one -> one.name().equals(handler.name()))

@@ -7,11 +7,8 @@ import dev.fanout.spi.Leases.Survey;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.AddedRoutes;
-import dev.fanout.spi.internal.AddedRoutes.Added;
 import dev.fanout.spi.internal.AddedRoutes.Route;
-import dev.fanout.spi.internal.AddedRoutes.Source;
 import dev.fanout.spi.internal.Inclusions;
-import dev.fanout.spi.internal.IncompleteRebuilds;
 import dev.fanout.spi.internal.LogProbes;
 import dev.fanout.spi.internal.ParkedSelections;
 import dev.fanout.spi.internal.ProblemKind;
@@ -43,11 +40,9 @@ final class UnroutedEventMonitor {
     private final Map<StreamPartition, Long> checked = new HashMap<>();
     private final OutdatedRoutes routes;
     private final List<Route> added = new ArrayList<>();
-    private final List<String> fromHistory;
     private Instant since = Instant.EPOCH;
 
-    UnroutedEventMonitor(Store<?> store, OutdatedRoutes routes, List<String> fromHistory) {
-        this.fromHistory = fromHistory;
+    UnroutedEventMonitor(Store<?> store, OutdatedRoutes routes) {
         this.routes = routes;
         this.store = store;
     }
@@ -57,34 +52,10 @@ final class UnroutedEventMonitor {
     }
 
     void starting() {
-        Added opened =
-                store.extension(AddedRoutes.class).map(AddedRoutes::added).orElse(Added.NOTHING);
-        added.addAll(opened.routes());
-        if (!eventTypes.isEmpty() || !opened.equals(Added.NOTHING)) {
-            Survey survey = store.leases().survey();
-            checked.putAll(survey.heads());
-            fromHistory.forEach(child -> survey.layout()
-                    .attachment(child)
-                    .filter(attached -> !Inclusions.isAwaiting(attached))
-                    .ifPresent(attached -> checkHistory(attached, opened, survey)));
+        store.extension(AddedRoutes.class).ifPresent(opened -> added.addAll(opened.added()));
+        if (!eventTypes.isEmpty() || !added.isEmpty()) {
+            checked.putAll(store.leases().survey().heads());
             store.extension(ParkedSelections.class).ifPresent(clock -> since = clock.now());
-        }
-    }
-
-    /** A child that has had its backfill does not get the history of what its stream gains later. */
-    private void checkHistory(Layout.Attachment child, Added opened, Survey survey) {
-        Layout.Stream own = survey.layout().stream(child.stream()).orElseThrow();
-        List<String> others = survey.layout().streams().stream()
-                .filter(other -> other.no() != child.stream())
-                .filter(other -> opened.sources().contains(new Source(own.name(), other.name()))
-                        || other.entityTypes().stream()
-                                .anyMatch(type -> opened.routes().contains(new Route(own.name(), type))))
-                .filter(other -> survey.heads().entrySet().stream()
-                        .anyMatch(head -> head.getKey().stream() == other.no() && head.getValue() > 0))
-                .map(Layout.Stream::name)
-                .toList();
-        if (!others.isEmpty()) {
-            IncompleteRebuilds.reportWidened(store, child, own, others);
         }
     }
 

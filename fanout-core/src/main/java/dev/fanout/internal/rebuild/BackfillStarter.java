@@ -13,6 +13,7 @@ import dev.fanout.spi.History;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.Gains;
 import dev.fanout.spi.internal.Inclusions;
 import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
@@ -20,11 +21,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Puts inclusions into effect that had to wait, and starts the backfill of each new {@link ChildSpec#fromHistory()} child. Every
- * node that declares either runs it, and the store lets one of them succeed.
+ * node that declares either runs it, and the store lets one of them succeed. It also runs the {@link GainChecker}.
  *
  * @param <T> the store's transaction handle
  */
@@ -34,16 +37,25 @@ public final class BackfillStarter<T> implements Worker {
     private static final Duration REPORT_AFTER = Duration.ofSeconds(3);
     private static final Duration REPORT_FOR = Duration.ofSeconds(10);
 
+    /** Another process can add a source, which the layout does not show. */
+    private static final Duration CHECK_EVERY = Duration.ofSeconds(10);
+
+    /** Keeps the search of a long history from occupying a core of the database. */
+    private static final Duration BETWEEN_BATCHES = Duration.ofMillis(100);
+
     private final RebuildPlanner<T> planner;
+    private final GainChecker<T> gains;
     private final Store<T> store;
     private final boolean includes;
     private volatile boolean signalled;
+    private volatile @Nullable Layout checked;
     private Set<String> reported = Set.of();
     private long waitingSince;
     private boolean waits;
 
     public BackfillStarter(RebuildPlanner<T> planner) {
         this.planner = planner;
+        this.gains = new GainChecker<>(planner);
         this.store = planner.store();
         this.includes = planner.engineConfig().streams().stream()
                 .anyMatch(stream -> !stream.included().isEmpty());
@@ -53,7 +65,14 @@ public final class BackfillStarter<T> implements Worker {
     public boolean isDue(Layout layout) {
         boolean isFirst = !signalled;
         signalled = true;
-        return (includes && isFirst) || !awaiting(layout).isEmpty();
+        boolean mayHaveGained = checksGains() && !layout.equals(checked);
+        checked = mayHaveGained ? layout : checked;
+        return (includes && isFirst) || mayHaveGained || !awaiting(layout).isEmpty();
+    }
+
+    private boolean checksGains() {
+        return planner.childRegistry().all().stream().anyMatch(ChildSpec::isFromHistory)
+                && store.extension(Gains.class).isPresent();
     }
 
     private List<Attachment> awaiting(Layout layout) {
@@ -70,7 +89,10 @@ public final class BackfillStarter<T> implements Worker {
     @Override
     public NextStep step() {
         Inclusions inclusions = store.extension(Inclusions.class).orElseThrow();
-        Set<Integer> pending = inclusions.activate();
+        Set<Integer> pending = inclusions.activate(planner.childRegistry().all().stream()
+                .filter(ChildSpec::isFromHistory)
+                .map(ChildSpec::name)
+                .collect(Collectors.toSet()));
         Layout layout = store.leases().survey().layout();
         Map<String, String> causes = new HashMap<>();
         for (Attachment child : awaiting(layout)) {
@@ -88,7 +110,11 @@ public final class BackfillStarter<T> implements Worker {
                                 + " releases have left and its rebuilds have ended. Its children without fromHistory()"
                                 + " then need a rebuild"));
         report(causes);
-        return causes.isEmpty() ? NextStep.ON_SIGNAL : NextStep.after(RETRY);
+        if (gains.step(layout)) {
+            return NextStep.after(BETWEEN_BATCHES);
+        }
+        NextStep idle = checksGains() ? NextStep.idleFor(CHECK_EVERY) : NextStep.ON_SIGNAL;
+        return causes.isEmpty() ? idle : NextStep.after(RETRY);
     }
 
     private void backfill(Inclusions inclusions, Attachment child, Layout layout) {

@@ -40,8 +40,10 @@ public final class BackfillThenCursorWorker implements Worker {
         /**
          * Creates the backfill for a rebuild.
          *
+         * @return null if preparations are left, which the next call continues
          * @throws Exception if the generation cannot be opened; the worker retries
          */
+        @Nullable
         PartitionBackfill<?> of(Rebuilding rebuild) throws Exception;
     }
 
@@ -129,6 +131,9 @@ public final class BackfillThenCursorWorker implements Worker {
         PartitionBackfill<?> known = partitionBackfill;
         if (known == null) {
             known = backfillFactory.of(now);
+            if (known == null) {
+                return NextStep.NOW;
+            }
             partitionBackfill = known;
         }
         NextStep next = known.step();

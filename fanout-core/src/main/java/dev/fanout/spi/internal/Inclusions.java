@@ -34,9 +34,10 @@ public interface Inclusions {
      * Puts the sources into effect that had to wait, for the nodes of earlier releases or for a rebuild. Children that have
      * missed events meanwhile are marked as needing a rebuild.
      *
+     * @param checked the children to leave unmarked, because the caller checks their {@link Gains}
      * @return the streams that still wait
      */
-    Set<Integer> activate();
+    Set<Integer> activate(Set<String> checked);
 
     /**
      * Starts a rebuild that does not empty the store, unless the attachment was replaced.

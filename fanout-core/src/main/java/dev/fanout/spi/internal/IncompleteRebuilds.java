@@ -2,11 +2,9 @@
 package dev.fanout.spi.internal;
 
 import dev.fanout.Status.Problem;
-import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Store;
-import java.util.List;
 
 /**
  * Reports a derived store that a rebuild filled without events that it may need. The subject is the store's
@@ -35,16 +33,14 @@ public final class IncompleteRebuilds {
         store.distances().report(problem, ProblemKind.UNTIL_RESOLVED);
     }
 
-    /** Reports a child whose stream has gained the events of others after its backfill. */
-    public static void reportWidened(Store<?> store, Attachment child, Layout.Stream own, List<String> streams) {
-        String subject = subject(child.child(), child.generation());
-        Problem problem = ProblemKind.REBUILD_INCOMPLETE.problem(
+    /** Describes a generation that lacks events from before a {@linkplain Gains gain}. {@code inclusion} is as for {@link #report}. */
+    public static Problem lacking(String child, int generation, String reason, String inclusion) {
+        String subject = subject(child, generation);
+        return ProblemKind.REBUILD_INCOMPLETE.problem(
                 subject,
-                "the child lacks the earlier events of the streams " + streams
-                        + ", because it had its backfill before its stream got those",
-                "Unless it is declared already, " + RemedyText.including(store, own, streams) + "."
-                        + rebuildOrAccept(child.child(), subject));
-        store.distances().report(problem, ProblemKind.UNTIL_RESOLVED);
+                "the child lacks earlier events: " + reason,
+                (inclusion.isEmpty() ? "Finish the rollout." : "Unless it is declared already, " + inclusion + ".")
+                        + rebuildOrAccept(child, subject));
     }
 
     private static String rebuildOrAccept(String child, String subject) {

@@ -167,10 +167,10 @@ public enum ProblemKind {
             Remedy: See the owner's log or thread dump. After a change of delay, cancel the rebuild and start it
             again."""),
     REBUILD_INCOMPLETE(Rule.RUNTIME_WARNING, """
-            A rebuilt store may lack [pruned data](history.md#rebuild-after-latest), or
-            events that went to other streams. The subject is `CHILD`, or `CHILD@N` for a later generation.
-            Remedy: [Include those streams](../recipes/add-a-read-model.md), or append the current state of pruned
-            entities. Then rebuild again. If the child needs none of it, call `fanout.resolve(kind, subject)`."""),
+            A store may lack [pruned data](history.md#rebuild-after-latest), events that went to other streams, or
+            events from before a `fromHistory` child accepted them. The subject is `CHILD`, or `CHILD@N` for a later generation.
+            Remedy: [Include any such streams](../recipes/add-a-read-model.md), and append the current state of any pruned
+            entities. Then rebuild. If the child needs none of it, call `fanout.resolve(kind, subject)`."""),
     REPLAY_APPENDED(Rule.ADVICE, """
             A child appended or published an event for a [replayed](rebuild.md#side-effects) one. Other children
             receive it as new, and may repeat emails or payments. The warning does not expire.

@@ -19,6 +19,7 @@ import dev.fanout.spi.internal.OrderedHistory;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -65,11 +66,11 @@ abstract class InclusionContract<T> extends RebuildFixture<T> {
         history.begin(IN_PLACE);
         declare(ASSETS.including("audit"));
         appended(AppendBuilder.to("a").event(route(audit())));
-        assertThat(inclusions.activate()).containsExactly(assets(0).stream());
+        assertThat(inclusions.activate(Set.of())).containsExactly(assets(0).stream());
 
         history.cancel("search");
         assertThatThrownBy(() -> history.begin(IN_PLACE)).hasMessageContaining("cannot replay the history yet");
-        assertThat(inclusions.activate()).isEmpty();
+        assertThat(inclusions.activate(Set.of())).isEmpty();
         assertThat(store.attachments().all()).allMatch(Attachments.Stored::needsRebuild);
     }
 

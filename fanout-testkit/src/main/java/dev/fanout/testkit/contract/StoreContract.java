@@ -357,6 +357,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** Changes after which a child may lack earlier events. */
+    @Nested
+    class ChildGains extends GainContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** The history in append order. */
     @Nested
     class ReadingInAppendOrder extends OrderedHistoryContract<T> {

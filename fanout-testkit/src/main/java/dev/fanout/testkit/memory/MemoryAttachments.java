@@ -96,11 +96,16 @@ final class MemoryAttachments implements Attachments, DeclaredDelays, FilterHist
     public boolean attach(Declaration.Child child) {
         return nodeConnection.write(() -> {
             renameIfDue(child);
-            boolean wasDetached = database.layout.child(child.name()).isPresent();
+            Stored before = database.layout.child(child.name()).orElse(null);
+            boolean wasDetached = before != null;
+            if (before != null && before.state() == State.DETACHED) {
+                database.gains.beforeFilter(child);
+            }
             Optional<Attachment> attachment = database.layout.attach(child);
             database.layout.reserveFormerName(child);
             MemoryInclusions.rules(database).check();
             attachment.ifPresent(added -> begin(added, child.fromBeginning()));
+            attachment.ifPresent(added -> database.gains.attached(added, child, before));
             attachment.filter(added -> wasDetached).ifPresent(this::revokeLeases);
             attachment.ifPresent(added -> database.wakes.changed());
             return attachment.isPresent();
@@ -137,6 +142,7 @@ final class MemoryAttachments implements Attachments, DeclaredDelays, FilterHist
             database.leases.revoke("rebuild/" + child);
         }
         database.layout.rename(child, newName);
+        database.gains.rename(child, newName);
         database.rebuilds.rename(child, newName);
         database.queues.rename(child, newName);
         database.rateLimits.rename(child, newName);

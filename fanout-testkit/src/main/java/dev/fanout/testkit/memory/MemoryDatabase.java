@@ -50,6 +50,7 @@ public final class MemoryDatabase {
     final LogTable log = new LogTable(undoLog);
     final LayoutTable layout = new LayoutTable(undoLog);
     final InclusionTable inclusions = new InclusionTable(undoLog);
+    final GainTable gains = new GainTable(this, undoLog);
     final CursorTable cursors = new CursorTable(undoLog);
     final LeaseTable leases = new LeaseTable(undoLog);
     final PredecessorTable predecessors = new PredecessorTable(undoLog, cursors, layout, log, leases);

@@ -41,22 +41,22 @@ record MemoryInclusions(MemoryDatabase database, NodeConnection nodeConnection, 
                         .toList();
                 long boundary = before.isPending() ? before.boundary() : database.entities.lastSeq();
                 database.inclusions.put(stream, new Row(sources, before.included(), boundary));
-                activate(stream);
+                activate(stream, Set.of());
             }
         }
         rules(database).check();
     }
 
     @Override
-    public Set<Integer> activate() {
+    public Set<Integer> activate(Set<String> checked) {
         return nodeConnection.write(() -> {
             Set<Integer> waiting = new TreeSet<>(database.inclusions.sources().keySet());
-            waiting.removeIf(stream -> !database.inclusions.of(stream).isPending() || activate(stream));
+            waiting.removeIf(stream -> !database.inclusions.of(stream).isPending() || activate(stream, checked));
             return waiting;
         });
     }
 
-    private boolean activate(int stream) {
+    private boolean activate(int stream, Set<String> checked) {
         Layout layout = database.layout.layout();
         if (database.rebuilds.running().stream()
                 .flatMap(rebuild -> layout.attachment(rebuild.child()).stream())
@@ -66,8 +66,10 @@ record MemoryInclusions(MemoryDatabase database, NodeConnection nodeConnection, 
         Row row = database.inclusions.of(stream);
         layout.attachments().stream()
                 .filter(child -> child.stream() == stream && !Inclusions.isAwaiting(child))
+                .filter(child -> !checked.contains(child.child()))
                 .filter(child -> row.boundary() < database.entities.lastSeq())
                 .forEach(database.layout::markLoss);
+        database.gains.beforeChange(stream, true);
         database.leases.free("lane/" + layout.stream(stream).orElseThrow().lane());
         database.inclusions.put(stream, new Row(row.sources(), row.sources(), database.entities.lastSeq()));
         database.wakes.changed();
@@ -124,7 +126,7 @@ record MemoryInclusions(MemoryDatabase database, NodeConnection nodeConnection, 
     }
 
     /** Returns a child and those above it, from the root down. */
-    private static List<Attachment> path(Layout layout, Attachment child) {
+    static List<Attachment> path(Layout layout, Attachment child) {
         List<Attachment> path = layout.stream(child.stream())
                 .flatMap(layout::feeding)
                 .map(parent -> path(layout, parent))

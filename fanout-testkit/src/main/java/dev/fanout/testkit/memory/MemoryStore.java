@@ -36,6 +36,7 @@ import dev.fanout.spi.internal.EventDiscards;
 import dev.fanout.spi.internal.Extensions;
 import dev.fanout.spi.internal.FailureFacts;
 import dev.fanout.spi.internal.FilterHistories;
+import dev.fanout.spi.internal.Gains;
 import dev.fanout.spi.internal.GateCommits;
 import dev.fanout.spi.internal.HistoryPolicies;
 import dev.fanout.spi.internal.Inclusions;
@@ -55,6 +56,7 @@ import dev.fanout.spi.internal.SharedPolls;
 import dev.fanout.spi.internal.Timers;
 import dev.fanout.testkit.internal.DocumentChangeRows;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -90,7 +92,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
     private final MemoryRepartitioning repartitioning;
     private final MemoryInclusions inclusions;
     private final Extensions extensions;
-    private volatile AddedRoutes.Added added = AddedRoutes.Added.NOTHING;
+    private volatile List<AddedRoutes.Route> added = List.of();
     private final AtomicBoolean taken = new AtomicBoolean();
 
     private MemoryStore(MemoryDatabase database, Platform platform, boolean ownsPlatform) {
@@ -118,6 +120,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         this.inclusions = new MemoryInclusions(database, nodeConnection, history);
         this.extensions = storeConfig.extensions();
         extensions.register(Inclusions.class, inclusions);
+        extensions.register(Gains.class, new MemoryGains(database, nodeConnection));
         extensions.register(AddedRoutes.class, () -> added);
         extensions.register(AuditRecords.class, new MemoryAuditRecords(database, nodeConnection, storeConfig));
         extensions.register(BoundedUnparking.class, queues.blocks());
@@ -221,11 +224,15 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         Layout layout = nodeConnection.write(() -> {
             Layout before = database.layout.layout();
             declaration.children().forEach(attachments::renameIfDue);
+            database.gains.beforeOpening(declaration);
             for (Layout.Attachment attachment : database.layout.open(declaration)) {
                 attachments.begin(attachment, fromBeginning(attachment, declaration));
+                declaration.children().stream()
+                        .filter(child -> child.name().equals(attachment.child()))
+                        .forEach(child -> database.gains.attached(attachment, child, null));
             }
             revokeLaneLeases(before, database.layout.layout());
-            added = AddedRoutes.of(declaration.streams(), before, database.inclusions.sources());
+            added = AddedRoutes.of(declaration.streams(), before);
             inclusions.include(declaration.streams());
             return database.layout.layout();
         });

@@ -130,6 +130,7 @@ public final class Simulation {
         DiscardPhase.runIfSelected(options.seed(), context);
         JoinPhase.runIfSelected(options, context);
         InclusionPhase.runIfSelected(options, context);
+        WideningPhase.runIfSelected(options, context);
         SlowHandlerPhase.runIfSelected(options.seed(), context, context.trace());
         context.throwIfViolated();
         return new Report(

@@ -189,16 +189,21 @@ public final class PostgresLagStore implements Distances, TableSizes {
         transactions.run("reporting a problem", (connection, opening, openingResults) -> {
             try (NamedStatement call = statements.prepare(
                     connection, opening, "cluster/report-problem", "cluster/remove-expired-problems")) {
-                call.add(storeContext.idleTimeout())
-                        .set("kind", problem.kind())
-                        .setCause("subject", Causes.storable(problem.subject()))
-                        .set("severity", ProblemKind.healthSeverity(problem).name())
-                        .setCause("cause", Causes.storable(problem.cause()))
-                        .setCause("remedy", Causes.storable(problem.remedy()))
-                        .set("valid_millis", validFor.toMillis());
-                return call.execute();
+                call.add(storeContext.idleTimeout());
+                return report(call, problem, validFor);
             }
         });
+    }
+
+    /** Runs a call that includes report-problem.sql. */
+    static boolean report(NamedStatement call, Status.Problem problem, Duration validFor) throws SQLException {
+        call.set("kind", problem.kind())
+                .setCause("subject", Causes.storable(problem.subject()))
+                .set("severity", ProblemKind.healthSeverity(problem).name())
+                .setCause("cause", Causes.storable(problem.cause()))
+                .setCause("remedy", Causes.storable(problem.remedy()))
+                .set("valid_millis", validFor.toMillis());
+        return call.execute();
     }
 
     @Override

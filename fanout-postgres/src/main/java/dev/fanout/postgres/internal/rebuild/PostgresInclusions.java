@@ -32,22 +32,24 @@ public final class PostgresInclusions implements Inclusions {
     }
 
     @Override
-    public Set<Integer> activate() {
+    public Set<Integer> activate(Set<String> checked) {
         List<Pending> pending = context.connectionRunner().autocommit("reading inclusions", inclusions::pending);
         if (!pending.stream().allMatch(Pending::rebuilding)) {
             String channel = context.channelNames().released();
             pending = context.connectionRunner()
-                    .<List<Pending>, RuntimeException>transaction("including streams", tx -> activate(tx, channel));
+                    .<List<Pending>, RuntimeException>transaction(
+                            "including streams", tx -> activate(tx, channel, checked));
         }
         return pending.stream().map(Pending::stream).collect(Collectors.toSet());
     }
 
     /** The locks of the streams keep rebuilds from starting. */
-    private List<Pending> activate(Connection tx, String channel) throws SQLException {
+    private List<Pending> activate(Connection tx, String channel, Set<String> checked) throws SQLException {
         try (NamedStatement call = context.statements().prepare(tx, "jdbc/begin-open", "topology/lock-all-streams")) {
             call.execute();
         }
-        if (inclusions.activate(tx, new LayoutRegistry(context.statements()).layout(tx), inclusions.pending(tx))) {
+        if (inclusions.activate(
+                tx, new LayoutRegistry(context.statements()).layout(tx), inclusions.pending(tx), checked)) {
             try (NamedStatement call = context.statements().prepare(tx, "topology/notify-released")) {
                 call.add(channel);
                 call.execute();

@@ -13,6 +13,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,7 +73,7 @@ public record InclusionStatements(Statements statements) {
                 .filter(one -> !waited.contains(one.stream()))
                 .map(one -> new Pending(one.stream(), one.lane(), one.rebuilding(), false))
                 .toList();
-        activate(connection, layout, added);
+        activate(connection, layout, added, Set.of());
     }
 
     public List<Pending> pending(Connection connection) throws SQLException {
@@ -83,13 +84,15 @@ public record InclusionStatements(Statements statements) {
     }
 
     /** Puts sources into effect, unless a rebuild reads their stream or a relay may run an earlier release. Returns whether it did. */
-    public boolean activate(Connection connection, Layout layout, List<Pending> pending) throws SQLException {
+    public boolean activate(Connection connection, Layout layout, List<Pending> pending, Set<String> checked)
+            throws SQLException {
         List<Pending> ready = pending.stream().filter(one -> !one.rebuilding()).toList();
         if (ready.isEmpty() || !requireVersion(connection)) {
             return false;
         }
         for (Layout.Attachment child : layout.attachments()) {
             if (!Inclusions.isAwaiting(child)
+                    && !checked.contains(child.child())
                     && ready.stream().anyMatch(one -> one.missed() && one.stream() == child.stream())) {
                 try (NamedStatement call = statements.prepare(connection, "cursor/mark-rebuild")) {
                     call.add(child.no());
@@ -97,10 +100,15 @@ public record InclusionStatements(Statements statements) {
                 }
             }
         }
-        try (NamedStatement call =
-                statements.prepare(connection, "topology/raise-lanes", "topology/activate-inclusions")) {
-            call.add(ready.stream().mapToInt(Pending::lane).distinct().toArray())
-                    .add(ready.stream().mapToInt(Pending::stream).toArray());
+        try (NamedStatement call = statements.prepare(connection, "topology/raise-lanes")) {
+            call.add(ready.stream().mapToInt(Pending::lane).distinct().toArray());
+            call.execute();
+        }
+        // After the fence, so that the gain covers every event that was published without a copy.
+        int[] streams = ready.stream().mapToInt(Pending::stream).toArray();
+        new GainStatements(statements).beforeSources(connection, streams);
+        try (NamedStatement call = statements.prepare(connection, "topology/activate-inclusions")) {
+            call.add(streams);
             call.execute();
         }
         return true;

@@ -8,6 +8,7 @@ import dev.fanout.Event;
 import dev.fanout.EventType;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
+import dev.fanout.Filter;
 import dev.fanout.StreamSpec;
 import dev.fanout.postgres.tests.kit.RevenueTable;
 import dev.fanout.postgres.tests.kit.Sales;
@@ -23,7 +24,8 @@ import javax.sql.DataSource;
 /**
  * Three children that join entities, on a stream that is partitioned by tenant. The one with a strict order fails some
  * events twice, live and again in a replay. Another meets a missing table at some events, and the third declares its join. The second release adds a
- * fourth child from the history of a stream that includes theirs.
+ * fourth child from the history of a stream that includes theirs. Each later release gives it a type without events, which
+ * must not be reported.
  */
 final class Joins {
 
@@ -58,6 +60,13 @@ final class Joins {
                     ADDED,
                     c -> c.of("all-sales")
                             .fromHistory()
+                            .filter(Filter.type(
+                                    "buyer.*",
+                                    "product.*",
+                                    "invoice.*",
+                                    "purchase.*",
+                                    "line.*",
+                                    "release" + release + ".*"))
                             .transactional(new RevenueTable(dataSource, ADDED, event -> {})));
         }
     }
@@ -92,6 +101,9 @@ final class Joins {
 
     /** Compares the tables with the model, unless the status asks for a rebuild or a rebuild may lack pruned events. */
     void assertEqualToModel(Fanout<Connection> fanout, TestDatabase database) {
+        assertThat(fanout.status().problems())
+                .noneMatch(problem ->
+                        problem.subject().equals(ADDED) && problem.cause().contains("lacks earlier events"));
         for (Sales sales : tenants) {
             boolean pruned = database.number(
                             "select count(*) from fanout.event e join fanout.entity t on t.no = e.entity_no where t.tenant = ?",

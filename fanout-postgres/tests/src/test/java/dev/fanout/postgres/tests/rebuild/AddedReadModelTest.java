@@ -25,6 +25,7 @@ import dev.fanout.Status;
 import dev.fanout.StreamSpec;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
+import dev.fanout.spi.internal.Gains;
 import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -284,6 +285,8 @@ class AddedReadModelTest {
         Fanout<Connection> fanout = deploy(stream -> stream.including("orders", "customers"), ChildSpec::fromHistory);
 
         drain(fanout);
+        Gains gains = PostgresStore.of(pool).extension(Gains.class).orElseThrow();
+        await().atMost(Engines.PATIENCE).until(() -> gains.of(List.of(CHILD)).isEmpty());
         assertThat(problems(fanout).contains("rebuild_incomplete")).isEqualTo(hasEvents);
         rebuild(fanout);
         assertThat(problems(fanout)).doesNotContain("rebuild_incomplete");

@@ -7,6 +7,7 @@ import dev.fanout.testkit.simulation.Invariant;
 import dev.fanout.testkit.simulation.OneFlowPhase;
 import dev.fanout.testkit.simulation.OneJoinPhase;
 import dev.fanout.testkit.simulation.OneSlowHandlerPhase;
+import dev.fanout.testkit.simulation.OneWideningPhase;
 import dev.fanout.testkit.simulation.Options;
 import dev.fanout.testkit.simulation.Use;
 import org.jspecify.annotations.Nullable;
@@ -117,6 +118,13 @@ enum BrokenEngine {
             "kind.joins(true)",
             "kind.joins(false)",
             Use.APPEND_ORDER),
+
+    GAINED_SOURCE_IGNORED(
+            "the check for missed events ignores an added source",
+            "dev.fanout.internal.rebuild.GainChecker",
+            "newlyRouted || !received.test(type)",
+            "!received.test(type)",
+            Use.FILTER_ROLLOUTS),
 
     INCLUSION_NOT_FENCED(
             "a relay that does not know of an inclusion keeps its lane",
@@ -514,6 +522,7 @@ enum BrokenEngine {
                     STATEMENT_TIMEOUT_NOT_HELD,
                     TENANTS_PASS_CATALOGUE,
                     PARKED_TYPE_FORGOTTEN -> OneJoinPhase.class;
+            case GAINED_SOURCE_IGNORED -> OneWideningPhase.class;
             default -> callBound != null ? OneSlowHandlerPhase.class : OneSeed.class;
         };
     }
