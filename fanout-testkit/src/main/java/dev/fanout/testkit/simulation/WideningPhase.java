@@ -34,7 +34,8 @@ import java.util.stream.IntStream;
  * not have that warning if it lacks none. A rebuild must then deliver the rest and end the warning. A sibling with a fixed filter
  * is held to the same rules.
  *
- * <p>A node can also pass events while a wider filter than its own is stored. The child may report those as {@code needs_rebuild}.
+ * <p>A node can also pass events while a wider filter than its own is stored. The child may report those as {@code needs_rebuild},
+ * even if a rebuild that began before the mark has delivered them.
  */
 final class WideningPhase {
     private static final long SECOND = Duration.ofSeconds(1).toNanos();
@@ -73,6 +74,8 @@ final class WideningPhase {
 
     /** Whether a node has run since the last check while a wider filter than its own was stored. */
     private boolean ranOutdatedFilter;
+
+    private boolean rebuiltSinceCheck;
 
     WideningPhase(long seed, ViolationReporter violations) {
         this.random = new Random((seed + 3) * 0xd6e8feb86659fd93L);
@@ -239,6 +242,7 @@ final class WideningPhase {
         try {
             engine(database.connect(world), release, true, false).rebuilds().start(MODEL);
             record("rebuild by " + release);
+            rebuiltSinceCheck = true;
         } catch (StartRefusedException inclusionIsPending) {
             record("refused rebuild");
         }
@@ -301,7 +305,10 @@ final class WideningPhase {
             boolean isReported = warns || (isMarked && ranOutdatedFilter && child.equals(MODEL));
             expect(missed.isEmpty() || isReported, child + " has a warning, because it lacks " + missed);
             expect(!missed.isEmpty() || !warns, child + " has no warning, because it lacks no event");
-            expect(!missed.isEmpty() || !isMarked, child + " needs no rebuild, because it lacks no event");
+            boolean mayStayMarked = ranOutdatedFilter && rebuiltSinceCheck && child.equals(MODEL);
+            expect(
+                    !missed.isEmpty() || !isMarked || mayStayMarked,
+                    child + " needs no rebuild, because it lacks no event");
             if (warns || isMarked || !missed.isEmpty()) {
                 record("rebuild of " + child);
                 operator.rebuilds().start(child);
@@ -311,6 +318,7 @@ final class WideningPhase {
             }
         }
         ranOutdatedFilter = false;
+        rebuiltSinceCheck = false;
     }
 
     private List<Integer> missed(String child) {
