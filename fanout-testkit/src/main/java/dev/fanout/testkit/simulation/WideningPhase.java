@@ -21,8 +21,10 @@ import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
@@ -76,6 +78,9 @@ final class WideningPhase {
     private boolean ranOutdatedFilter;
 
     private boolean rebuiltSinceCheck;
+
+    /** The children that were detached during a backfill, which may have delivered its last event without recording that. */
+    private final Set<String> interrupted = new HashSet<>();
 
     WideningPhase(long seed, ViolationReporter violations) {
         this.random = new Random((seed + 3) * 0xd6e8feb86659fd93L);
@@ -183,8 +188,10 @@ final class WideningPhase {
         if (previous.sources() == 0 && random.nextBoolean()) {
             record("detach");
             for (Children.Child child : operator.children().list()) {
-                isDetached |= !hasFinishedBackfill(child.name())
-                        && operator.children().detach(child.name());
+                if (!hasFinishedBackfill(child.name()) && operator.children().detach(child.name())) {
+                    isDetached = true;
+                    interrupted.add(child.name());
+                }
             }
         }
     }
@@ -304,7 +311,9 @@ final class WideningPhase {
             boolean isMarked = needsRebuild(child);
             boolean isReported = warns || (isMarked && ranOutdatedFilter && child.equals(MODEL));
             expect(missed.isEmpty() || isReported, child + " has a warning, because it lacks " + missed);
-            expect(!missed.isEmpty() || !warns, child + " has no warning, because it lacks no event");
+            expect(
+                    !missed.isEmpty() || !warns || interrupted.contains(child),
+                    child + " has no warning, because it lacks no event");
             boolean mayStayMarked = ranOutdatedFilter && rebuiltSinceCheck && child.equals(MODEL);
             expect(
                     !missed.isEmpty() || !isMarked || mayStayMarked,
@@ -319,6 +328,7 @@ final class WideningPhase {
         }
         ranOutdatedFilter = false;
         rebuiltSinceCheck = false;
+        interrupted.clear();
     }
 
     private List<Integer> missed(String child) {
