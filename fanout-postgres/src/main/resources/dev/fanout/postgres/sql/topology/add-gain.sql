@@ -28,7 +28,7 @@ update ${schema}.attachment a
    set declared = a.declared || pg_catalog.jsonb_build_object('gains', pg_catalog.jsonb_path_query_array(
            case when :at_tail then '[]' else ${include:open-gains a} end || pg_catalog.jsonb_build_object(
                'id', (extract(epoch from pg_catalog.clock_timestamp()) * 1000000)::bigint, 'upTo', c.seq, 'roots', c.roots,
-               'addsRoots', :adds_roots, 'checked', '[]'::jsonb,
+               'addsRoots', :adds_roots::boolean, 'checked', '[]'::jsonb,
                'attachment', greatest(a.no, (select max(g.no) from ${schema}.attachment g where pg_catalog.split_part(g.child, '@', 1) = a.child)),
                'entityTypes', array(select distinct pg_catalog.unnest(s.entity_types) from ${schema}.stream s where s.no = any (c.roots)),
                'filters', coalesce(a.declared -> 'filters', pg_catalog.jsonb_build_array(coalesce(a.declared ->> 'filter', ''))),
