@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Polls for all consumers of this process in one query, and wakes those that have a reason to claim. Thread-safe. */
@@ -56,7 +57,7 @@ final class QueuePoller implements Worker {
             return NextStep.ON_SIGNAL;
         }
         read(all);
-        all.stream().filter(Watch::isDue).forEach(watch -> watch.signal.run());
+        all.stream().filter(Watch::needsSignal).forEach(watch -> watch.signal.run());
         return NextStep.after(interval.delay(1));
     }
 
@@ -83,14 +84,16 @@ final class QueuePoller implements Worker {
 
         private final Target target;
         private final Runnable signal;
+        private final BooleanSupplier isFull;
         private volatile @Nullable Contents contents;
         private volatile long readAt;
         private volatile boolean due;
         private boolean closed;
 
-        Watch(String queue, ConsumerSpec spec, Runnable signal) {
+        Watch(String queue, ConsumerSpec spec, Runnable signal, BooleanSupplier isFull) {
             this.target = new Target(queue, spec.tenant(), spec.instance());
             this.signal = signal;
+            this.isFull = isFull;
         }
 
         /** Any change needs a claim, because even an empty one makes the {@link DepthMonitor} report depths and dead items. */
@@ -110,6 +113,22 @@ final class QueuePoller implements Worker {
         /** Returns whether a poll has found a reason to claim since {@link #served}. */
         boolean isDue() {
             return due && isShared();
+        }
+
+        /** A consumer without a free thread would claim ahead, and keep those items from idle consumers. */
+        private boolean needsSignal() {
+            Contents known = contents;
+            return isDue() && (!isFull.getAsBoolean() || (known != null && known.paused()));
+        }
+
+        /** Wakes this process's other consumers of the queue that have a free thread, if any, after running {@code before}. */
+        void wakeIdleOthers(Runnable before) {
+            for (Watch other : watches) {
+                if (other != this && other.target.queue().equals(target.queue()) && !other.isFull.getAsBoolean()) {
+                    before.run();
+                    other.signal.run();
+                }
+            }
         }
 
         /** MUST precede the claim, so that a poll during the claim undoes it. */

@@ -140,13 +140,26 @@ final class Endpoints implements AutoCloseable {
         }
     }
 
-    void send(Endpoint endpoint, String entity) {
+    /** Does the same in one transaction. */
+    void sendTogether(List<Endpoint> endpoints, int each) {
         try (MemoryTransaction tx = database.begin()) {
-            fanout.append(
-                    tx,
-                    Append.to(new EntityRef(endpoint.tenant(), "order", entity)).event("for." + endpoint.id(), null));
+            for (int i = 0; i < each; i++) {
+                endpoints.forEach(endpoint -> append(tx, endpoint, "o" + entities++));
+            }
             tx.commit();
         }
+    }
+
+    void send(Endpoint endpoint, String entity) {
+        try (MemoryTransaction tx = database.begin()) {
+            append(tx, endpoint, entity);
+            tx.commit();
+        }
+    }
+
+    private void append(MemoryTransaction tx, Endpoint endpoint, String entity) {
+        fanout.append(
+                tx, Append.to(new EntityRef(endpoint.tenant(), "order", entity)).event("for." + endpoint.id(), null));
     }
 
     void pass(Duration time) {

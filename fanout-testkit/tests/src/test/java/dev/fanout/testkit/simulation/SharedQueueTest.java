@@ -17,6 +17,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Consumers claim only for a reason, which must cost nothing where several consumers or processes share a queue. */
 class SharedQueueTest {
@@ -38,6 +40,29 @@ class SharedQueueTest {
             scene.pass(SECOND);
 
             assertThat(scene.delivered).hasSize(316);
+        }
+    }
+
+    @ParameterizedTest(name = "named={0}, {1} instances, {2} items each")
+    @CsvSource({"false, 1, 8", "false, 1, 16", "false, 4, 2", "true, 1, 40"})
+    void two_consumers_keep_all_their_threads_busy_with_a_batch(boolean named, int instances, int each) {
+        for (int seed = 0; seed < 10; seed++) {
+            try (Endpoints scene = new Endpoints(seed, child -> child)) {
+                List<Endpoint> all = scene.register("t", 1, instances, 1_000);
+                ConsumerSpec spec = ConsumerSpec.of(scene::handle).concurrency(4);
+                scene.queue.consume(named ? spec.instance("t0", "e0") : spec);
+                scene.queue.consume(named ? spec.instance("t0", "e0") : spec);
+                scene.callTime = Duration.ZERO;
+                scene.send(all, 100);
+                scene.pass(ofSeconds(10));
+                scene.delivered.clear();
+
+                scene.callTime = ofMillis(300);
+                scene.sendTogether(all, each);
+                scene.pass(scene.callTime.multipliedBy(instances * each / 8).plusMillis(50));
+
+                assertThat(scene.delivered).as("seed %d", seed).hasSize(instances * each);
+            }
         }
     }
 
