@@ -6,8 +6,16 @@ brings a look: rows are published without the lock and the relay sleeps on; when
 Any poll that finds rows may wake it, and an awake relay may wait for any time between polls, which covers a linger (see linger.py).
 A notification arrives some time after its commit; the relay ignores it if its last snapshot showed that transaction ended.
 Claim: the relay is never asleep, with no signal, while a committed row is unpublished. No backstop takes part.
-Each safeguard removed must leave a row behind. Run: python3 wake.py
+Each safeguard removed must leave a row behind.
+
+The second model follows publications to one reader on another node. A publication sends one notification. A relay of 0.11 names in
+it every stream that it wrote, including copies, or no stream if the list is too long. An older relay names none, and an older node
+ignores the names. The LISTEN connection may be lost once, with the notifications on their way.
+Claims: a reader never waits, with no signal, behind the end of its log; and named notifications wake no reader of another stream
+on a node of 0.11. No poll takes part. Each safeguard removed must leave a reader behind. Run: python3 wake.py
 """
+
+from itertools import product
 
 START, INSERTED, SILENT, NOTIFYING, COMMITTED, SENT = range(6)  # SENT: committed, and the notification has not arrived
 AWAKE, RELEASED, DROWSY, ASLEEP = "awake", "released", "drowsy", "asleep"
@@ -83,7 +91,82 @@ def forgotten(n, lock="", without=None):
     return None, len(seen)
 
 
+OLD, NEW = "0.10", "0.11"
+STREAMS = "abcq"                              # c includes a, and q is quiet
+COPIED_TO = {"a": "c"}
+BATCHES = ("a", "b", "ba")                    # the streams of a publication's outbox rows
+LONGEST = 2                                   # the names that fit into a payload
+
+# what can be removed
+EVERY_ROW, COPIES, ALL_OR_NONE, UNNAMED, RECONNECT, SIGNAL_FIRST = (
+    "every row", "copies", "all names or none", "unnamed wakes all", "reconnect wakes all", "signal cleared first")
+
+
+def written(batch):
+    return set(batch) | {COPIED_TO[stream] for stream in batch if stream in COPIED_TO}
+
+
+def payload(relay, batch, without):
+    rows = batch[:1] if without == EVERY_ROW else batch
+    names = "".join(sorted(set(rows) if without == COPIES else written(rows)))
+    if relay == OLD:
+        return ""
+    return names[:LONGEST] if len(names) <= LONGEST or without == ALL_OR_NONE else ""
+
+
+def wakes(node, stream, names, without):
+    return node == OLD or stream in names or (not names and without != UNNAMED)
+
+
+def reader_successors(state, node, stream, without):
+    left, head, sent, connection, signal, read, position = state
+    if left:                                  # any relay commits a publication; only a listening node is notified
+        for relay, batch in product((OLD, NEW), BATCHES):
+            notified = sent if connection == "lost" else sent + (payload(relay, batch, without),)
+            yield left - 1, head + (stream in written(batch)), notified, connection, signal, read, position
+    if sent:
+        yield left, head, sent[1:], connection, signal or wakes(node, stream, sent[0], without), read, position
+    if connection == "first":
+        yield left, head, (), "lost", signal, read, position
+    elif connection == "lost":
+        yield left, head, sent, "second", signal or without != RECONNECT, read, position
+    if read is not None:                      # the query returns, any time after its snapshot
+        yield left, head, sent, connection, signal and without != SIGNAL_FIRST, None, read
+    elif signal:
+        yield left, head, sent, connection, without == SIGNAL_FIRST, head, position
+
+
+def left_behind(node, stream, without=None, publications=3):
+    first = (publications, 0, (), "first", False, None, 0)
+    todo, seen = [first], {first}
+    while todo:
+        state = todo.pop()
+        _, head, sent, connection, signal, read, position = state
+        if position < head and not sent and connection != "lost" and not signal and read is None:
+            return state, len(seen)
+        for nxt in reader_successors(state, node, stream, without):
+            if nxt not in seen:
+                seen.add(nxt)
+                todo.append(nxt)
+    return None, len(seen)
+
+
+def check_readers():
+    for node, stream in product((OLD, NEW), STREAMS):
+        behind, states = left_behind(node, stream)
+        print(f"a reader of {stream} on {node}: {states} states, left behind: {behind}")
+        assert behind is None
+    for batch, stream in product(BATCHES, STREAMS):
+        if len(written(batch)) <= LONGEST:
+            assert wakes(NEW, stream, payload(NEW, batch, None), None) == (stream in written(batch))
+    for without in (EVERY_ROW, COPIES, ALL_OR_NONE, UNNAMED, RECONNECT, SIGNAL_FIRST):
+        behind = any(left_behind(NEW, stream, without)[0] for stream in STREAMS)
+        print(f"without '{without}': {'a reader is left behind' if behind else 'nothing found'}")
+        assert behind
+
+
 if __name__ == "__main__":
+    check_readers()
     for n in (1, 2, 3):
         for lock in ("", "dead node's"):
             lost, states = forgotten(n, lock)
