@@ -2,6 +2,7 @@
 package dev.fanout.spi;
 
 import java.util.OptionalLong;
+import java.util.Set;
 
 /**
  * Sends and receives notifications between nodes. A notification is only a hint to poll. It may be duplicated or
@@ -41,8 +42,18 @@ public interface Wakes {
             appended(lane);
         }
 
-        /** Called when another node has published records. */
+        /** Called when another node has published records, which may belong to any stream. */
         void published();
+
+        /**
+         * Called in place of {@link #published()} when the store knows which streams have new records. The default
+         * calls that method.
+         *
+         * @param streams the numbers of all streams that the publication wrote to, including those that got copies
+         */
+        default void published(Set<Integer> streams) {
+            published();
+        }
 
         /** Called when another node has released leases or left the cluster. */
         void released();

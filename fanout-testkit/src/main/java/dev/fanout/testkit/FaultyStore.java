@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 
 /**
@@ -215,6 +216,13 @@ public final class FaultyStore<T> extends ForwardingStore<T> {
         public void published() {
             if (!losing) {
                 listener.published();
+            }
+        }
+
+        @Override
+        public void published(Set<Integer> streams) {
+            if (!losing) {
+                listener.published(streams);
             }
         }
 

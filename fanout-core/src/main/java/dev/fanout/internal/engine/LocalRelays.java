@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.engine;
 
-import dev.fanout.FanoutListener;
 import dev.fanout.FanoutListener.WakeSource;
 import dev.fanout.internal.await.RemoteWaitCoordinator;
 import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.relay.RelaySignals;
 import dev.fanout.internal.relay.RelayWorker;
-import dev.fanout.internal.runtime.ExceptionSafeCompositeListener;
 import dev.fanout.internal.runtime.WorkerRunner;
 import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.spi.Layout;
@@ -16,7 +14,9 @@ import dev.fanout.spi.Lease;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 
 /** Creates the relays of the lanes that this node owns, and wakes them when rows are appended. Thread-safe. */
 final class LocalRelays {
@@ -25,7 +25,7 @@ final class LocalRelays {
     private final NodeContext<?> node;
     private volatile boolean othersAlive = true;
     private volatile boolean listening = true;
-    private volatile FanoutListener listener;
+    private volatile Consumer<Set<Integer>> onPublished = streams -> {};
 
     private record Relay(int lane, RelayWorker worker, WorkerRunner workerRunner) {
 
@@ -52,18 +52,11 @@ final class LocalRelays {
 
     LocalRelays(NodeContext<?> node) {
         this.node = node;
-        this.listener = node.config().listener();
     }
 
-    /** Sets what the relays that begin from now on run after each publication. */
-    void onPublished(Runnable action) {
-        FanoutListener wake = new FanoutListener() {
-            @Override
-            public void published(int lane, int events, WakeSource source) {
-                action.run();
-            }
-        };
-        listener = ExceptionSafeCompositeListener.of(wake, List.of(node.config().listener()));
+    /** Sets what receives the streams of each publication, for the relays that begin from now on. */
+    void onPublished(Consumer<Set<Integer>> action) {
+        onPublished = action;
     }
 
     WorkerRunner begin(Lease lease, int lane, LogCache logCache) {
@@ -73,9 +66,10 @@ final class LocalRelays {
                 node.store(),
                 logCache,
                 node.config().settings(),
-                listener,
+                node.config().listener(),
                 node.leaseGuard(),
-                () -> othersAlive);
+                () -> othersAlive,
+                onPublished);
         WorkerRunner workerRunner = node.runner(worker);
         relays.put(lease.resource(), new Relay(lane, worker, workerRunner));
         return workerRunner;

@@ -11,6 +11,7 @@ import dev.fanout.spi.Wakes;
 import dev.fanout.spi.Wakes.Awaited;
 import dev.fanout.spi.internal.PendingChanges;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,7 @@ public final class NotificationRouter implements Wakes.Hearer, PendingChanges.Li
     private volatile boolean connected;
     private volatile boolean lost;
     private volatile Runnable onPublished = () -> {};
+    private volatile Consumer<Set<Integer>> onStreamsPublished = streams -> {};
     private boolean listening;
 
     NotificationRouter(Store<?> store) {
@@ -41,9 +43,15 @@ public final class NotificationRouter implements Wakes.Hearer, PendingChanges.Li
         this.timeoutDiagnosis = new TimeoutDiagnosis(store);
     }
 
-    /** Sets what to run when another node may have published records, whether or not this process runs a node. */
-    void onPublished(Runnable action) {
-        onPublished = action;
+    /**
+     * Sets what to run when another node may have published records, whether or not this process runs a node.
+     *
+     * @param anyStream runs if the streams are unknown
+     * @param namedStreams receives the streams' numbers otherwise
+     */
+    void onPublished(Runnable anyStream, Consumer<Set<Integer>> namedStreams) {
+        onPublished = anyStream;
+        onStreamsPublished = namedStreams;
     }
 
     public WaiterRegistry waiterRegistry() {
@@ -155,6 +163,12 @@ public final class NotificationRouter implements Wakes.Hearer, PendingChanges.Li
     public void published() {
         forward(Wakes.Hearer::published);
         onPublished.run();
+    }
+
+    @Override
+    public void published(Set<Integer> streams) {
+        forward(receiver -> receiver.published(streams));
+        onStreamsPublished.accept(streams);
     }
 
     @Override

@@ -43,6 +43,8 @@ public final class StoreRecovery<T> {
      */
     void invalidateCaches() {
         services.layoutCache().invalidate();
+        // A stream may have another number now, so a publication would not wake its reader.
+        services.subscriptions().wake();
         services.consumerManager().invalidateCaches();
         running.get().ifPresent(LocalNode::invalidateCaches);
     }

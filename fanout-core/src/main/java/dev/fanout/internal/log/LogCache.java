@@ -172,10 +172,21 @@ public final class LogCache {
 
     /** Notifies all readers that the log may have grown. */
     public void onAllLogsAdvanced() {
+        advance(List.copyOf(readers));
+    }
+
+    /** Notifies the readers of some streams that their logs have grown. The other streams' tails stay valid. */
+    public void onLogsAdvanced(Set<Integer> streams) {
+        advance(readers.stream()
+                .filter(cacheReader -> streams.contains(cacheReader.partition().stream()))
+                .toList());
+    }
+
+    private void advance(List<CacheReader> affected) {
         synchronized (this) {
-            readers.forEach(cacheReader -> cachedPartition(cacheReader.partition()).notificationCount++);
+            affected.forEach(cacheReader -> cachedPartition(cacheReader.partition()).notificationCount++);
         }
-        readers.forEach(CacheReader::onLogAdvanced);
+        affected.forEach(CacheReader::onLogAdvanced);
     }
 
     /**

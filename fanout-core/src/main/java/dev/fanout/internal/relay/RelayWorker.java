@@ -30,7 +30,10 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,6 +73,7 @@ public final class RelayWorker implements Worker {
     private final FanoutListener listener;
     private final LeaseGuard leaseGuard;
     private final BooleanSupplier otherNodesAlive;
+    private final Consumer<Set<Integer>> onPublished;
     private final RelaySignals signals;
 
     private @Nullable CachedState cachedState;
@@ -102,6 +106,7 @@ public final class RelayWorker implements Worker {
      * Creates the relay of a lane.
      *
      * @param otherNodesAlive whether other nodes may be waiting for records
+     * @param onPublished receives the numbers of the streams that a publication wrote to
      */
     public RelayWorker(
             Lease lease,
@@ -111,7 +116,8 @@ public final class RelayWorker implements Worker {
             Settings settings,
             FanoutListener listener,
             LeaseGuard leaseGuard,
-            BooleanSupplier otherNodesAlive) {
+            BooleanSupplier otherNodesAlive,
+            Consumer<Set<Integer>> onPublished) {
         this.lease = lease;
         this.lane = lane;
         this.outbox = store.outbox();
@@ -124,6 +130,7 @@ public final class RelayWorker implements Worker {
         this.listener = listener;
         this.leaseGuard = leaseGuard;
         this.otherNodesAlive = otherNodesAlive;
+        this.onPublished = onPublished;
         this.signals = new RelaySignals(platform);
     }
 
@@ -203,7 +210,7 @@ public final class RelayWorker implements Worker {
         boolean full = placed.size() >= settings.slabRecords();
         state.frontier.update(publication, full);
         if (!placed.isEmpty()) {
-            cachePublished(state, placed, clearCount);
+            passToLocalReaders(state, placed, clearCount);
             listener.published(lane, placed.size(), poll.source());
             state.frontierChangedAt = begun;
         } else if (state.frontierChangedAt != null && begun - state.frontierChangedAt >= QUIET.toNanos()) {
@@ -272,7 +279,7 @@ public final class RelayWorker implements Worker {
         }
     }
 
-    private void cachePublished(CachedState state, List<Placed> placed, long clearCount) {
+    private void passToLocalReaders(CachedState state, List<Placed> placed, long clearCount) {
         Map<StreamPartition, List<LogRecord>> records = new LinkedHashMap<>();
         for (Placed row : placed) {
             state.tails.put(row.at(), row.position() + 1);
@@ -281,5 +288,7 @@ public final class RelayWorker implements Worker {
         }
         records.forEach(
                 (at, fresher) -> logCache.published(at, state.tails.getOrDefault(at, 0L), fresher, clearCount, state));
+        onPublished.accept(
+                records.keySet().stream().map(StreamPartition::stream).collect(Collectors.toSet()));
     }
 }

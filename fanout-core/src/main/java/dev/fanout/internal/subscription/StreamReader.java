@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -43,9 +44,9 @@ final class StreamReader implements Worker {
     private long watermarkDueAt;
 
     /** The last snapshot whose restore or erasure has been handled. */
-    private @Nullable Snapshot known;
+    private volatile @Nullable Snapshot known;
 
-    private boolean missing;
+    private volatile boolean missing;
     private volatile @Nullable String failure;
 
     /**
@@ -77,6 +78,16 @@ final class StreamReader implements Worker {
     @Override
     public String name() {
         return "subscription/" + feed.stream();
+    }
+
+    /** Returns whether the stream may have one of these numbers. A deleted stream returns with a new one. Thread-safe. */
+    boolean mayBeAmong(Set<Integer> streams) {
+        // MUST read missing first, which a step clears after it has stored the new number.
+        if (missing) {
+            return true;
+        }
+        Snapshot last = known;
+        return last == null || streams.contains(last.stream());
     }
 
     /** Returns why the last step read nothing, or null if it succeeded. */

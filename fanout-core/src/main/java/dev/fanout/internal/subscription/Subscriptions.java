@@ -44,7 +44,11 @@ public final class Subscriptions {
     private boolean closed;
 
     private record RunningFeed(
-            StreamFeed feed, WorkerRunner reading, WorkerRunner reporting, SubscriptionProblemReporter reporter) {}
+            StreamFeed feed,
+            StreamReader reader,
+            WorkerRunner reading,
+            WorkerRunner reporting,
+            SubscriptionProblemReporter reporter) {}
 
     /**
      * Creates the registry.
@@ -137,7 +141,8 @@ public final class Subscriptions {
         SubscriptionProblemReporter reporter = new SubscriptionProblemReporter(feed, reader, store, config);
         WorkerRunner reading = new WorkerRunner(platform, reader, databaseOutageTracker);
         feed.onDemand(reading::signal);
-        return new RunningFeed(feed, reading, new WorkerRunner(platform, reporter, databaseOutageTracker), reporter);
+        return new RunningFeed(
+                feed, reader, reading, new WorkerRunner(platform, reporter, databaseOutageTracker), reporter);
     }
 
     private @Nullable Snapshot listenAndQuery(String stream) {
@@ -176,7 +181,16 @@ public final class Subscriptions {
         });
     }
 
-    /** Wakes the readers after a publication or an erasure. */
+    /** Wakes the readers of the streams that a publication wrote to. */
+    public void published(Set<Integer> streams) {
+        for (RunningFeed running : feeds.values()) {
+            if (running.reader().mayBeAmong(streams)) {
+                running.reading().signal();
+            }
+        }
+    }
+
+    /** Wakes all readers, as after an erasure, a restore, or a publication whose streams are unknown. */
     public void wake() {
         for (RunningFeed running : feeds.values()) {
             running.reading().signal();

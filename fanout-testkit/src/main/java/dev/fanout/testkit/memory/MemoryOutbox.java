@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /** Implements {@link Outbox} in memory. */
 final class MemoryOutbox implements Outbox {
@@ -46,7 +47,7 @@ final class MemoryOutbox implements Outbox {
             List<Placed> placed = place(request);
             if (!placed.isEmpty()) {
                 database.outbox.frontier(request.lane(), request.frontier());
-                announce(request);
+                announce(request, placed);
             }
             return publication(placed);
         });
@@ -133,9 +134,10 @@ final class MemoryOutbox implements Outbox {
                 .record(storeConfig.codec());
     }
 
-    private void announce(Request request) {
+    private void announce(Request request, List<Placed> placed) {
         if (request.announce()) {
-            database.wakes.published(self);
+            database.wakes.published(
+                    self, placed.stream().map(row -> row.at().stream()).collect(Collectors.toUnmodifiableSet()));
         }
     }
 

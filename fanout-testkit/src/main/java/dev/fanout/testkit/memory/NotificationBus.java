@@ -111,8 +111,8 @@ final class NotificationBus {
         enqueue(null, Wakes.Hearer::asked);
     }
 
-    void published(MemoryWakes sender) {
-        enqueue(sender, Wakes.Hearer::published);
+    void published(MemoryWakes sender, Set<Integer> streams) {
+        enqueue(sender, listener -> listener.published(streams));
     }
 
     void changed() {

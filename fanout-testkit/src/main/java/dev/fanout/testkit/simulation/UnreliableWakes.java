@@ -6,6 +6,7 @@ import dev.fanout.spi.internal.PendingChanges;
 import dev.fanout.testkit.memory.MemoryStore;
 import java.time.Duration;
 import java.util.OptionalLong;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A node's listener with injected faults: notifications can be duplicated, delayed, or lost while reconnecting. */
@@ -111,6 +112,11 @@ final class UnreliableWakes implements Wakes {
         @Override
         public void published() {
             deliver(delegate::published);
+        }
+
+        @Override
+        public void published(Set<Integer> streams) {
+            deliver(() -> delegate.published(streams));
         }
 
         /** Arrives late during rebuilds, so that an owner still delivers after its attachment was replaced. */

@@ -16,9 +16,11 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -62,6 +64,7 @@ final class NotificationListener implements Runnable {
     private static final Duration LAST_RETRY = Duration.ofMillis(250);
 
     private static final Pattern TRANSACTION_ID = Pattern.compile("[0-9]{1,18}");
+    private static final Pattern STREAM_NUMBER = Pattern.compile("[0-9]{1,9}");
 
     private static final Logger LOG = LoggerFactory.getLogger(NotificationListener.class);
 
@@ -219,7 +222,7 @@ final class NotificationListener implements Runnable {
     private ListenerSession open() throws SQLException {
         ChannelNames names = storeContext.channelNames();
         channels.clear();
-        channels.put(names.published(), payload -> receiver.published());
+        channels.put(names.published(), this::published);
         channels.put(names.released(), payload -> receiver.released());
         channels.put(names.requests(), payload -> receiver.asked());
         channels.put(
@@ -320,6 +323,19 @@ final class NotificationListener implements Runnable {
         } else {
             receiver.appended(lane);
         }
+    }
+
+    /** Dispatches a publication. Its payload lists stream numbers. It is empty before 0.11, or if the list is too long. */
+    private void published(String payload) {
+        Set<Integer> streams = new HashSet<>();
+        for (String number : payload.split(",", -1)) {
+            if (!STREAM_NUMBER.matcher(number).matches()) {
+                receiver.published();
+                return;
+            }
+            streams.add(Integer.valueOf(number));
+        }
+        receiver.published(streams);
     }
 
     private void dispatch(List<Notice> notices) {

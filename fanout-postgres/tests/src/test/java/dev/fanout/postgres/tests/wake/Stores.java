@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.tests.wake;
+
+import dev.fanout.spi.Leases;
+import dev.fanout.spi.Leases.Survey;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.Wakes;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Wraps stores so that they tell the engine less. */
+final class Stores {
+
+    private Stores() {}
+
+    /** Returns a store whose surveys wake no cursor. */
+    static Store<Connection> withoutSurveyedHeads(Store<Connection> store) {
+        Leases leases = proxy(Leases.class, (self, method, arguments) -> {
+            Object result = call(store.leases(), method, arguments);
+            return result instanceof Survey survey
+                    ? new Survey(
+                            survey.nodes(),
+                            survey.leases(),
+                            survey.ended(),
+                            Map.of(),
+                            survey.layout(),
+                            survey.asked(),
+                            survey.incarnation(),
+                            survey.requestedRebuilds())
+                    : result;
+        });
+        return replacing(store, "leases", leases);
+    }
+
+    /** Returns a store that wraps its receiver of notifications as one that was written for 0.10 would. */
+    static Store<Connection> withoutStreamNumbers(Store<Connection> store) {
+        Wakes wakes = proxy(
+                Wakes.class,
+                (self, method, arguments) -> method.getName().equals("listen")
+                        ? call(store.wakes(), method, new Object[] {withoutStreamNumbers((Wakes.Hearer) arguments[0])})
+                        : call(store.wakes(), method, arguments));
+        return replacing(store, "wakes", wakes);
+    }
+
+    private static Wakes.Hearer withoutStreamNumbers(Wakes.Hearer receiver) {
+        return proxy(
+                Wakes.Hearer.class,
+                (self, method, arguments) -> method.getName().equals("published") && method.isDefault()
+                        ? InvocationHandler.invokeDefault(self, method, arguments)
+                        : call(receiver, method, arguments));
+    }
+
+    @SuppressWarnings("unchecked")
+    private static Store<Connection> replacing(Store<Connection> store, String name, Object part) {
+        return proxy(
+                Store.class,
+                (self, method, arguments) -> method.getName().equals(name) ? part : call(store, method, arguments));
+    }
+
+    private static <I> I proxy(Class<I> type, InvocationHandler handler) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+    }
+
+    private static @Nullable Object call(Object target, Method method, Object[] arguments) throws Throwable {
+        try {
+            return method.invoke(target, arguments);
+        } catch (InvocationTargetException thrown) {
+            throw thrown.getCause();
+        }
+    }
+}
