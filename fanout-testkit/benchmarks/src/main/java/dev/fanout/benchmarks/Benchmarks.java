@@ -27,6 +27,7 @@ public final class Benchmarks {
             new MatchFigure(),
             new ConcurrencyFigure(),
             new ReplicasFigure(),
+            new ServiceFigure(),
             new IsolationFigure(),
             new DelayFigure(),
             new QueueFigure(),
