@@ -39,6 +39,7 @@ class NamedParametersTest {
             "CatalogScope", "Probe",
             "CounterColumns", "MultiCheckpointCall FullCheckpointCall",
             "MultiCheckpointCall", "FullCheckpointCall",
+            "PostgresLagStore", "PostgresGains",
             "SingleEntityAppendCall", "AppendBatchCall DistinctBatchCall FastPathAppendCall FullCheckpointCall");
 
     private static final List<Sources> MODULES = List.of(
