@@ -29,6 +29,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that an item costs the same number of buffers or statements in a small and in a large installation. */
 @Tag("long")
@@ -157,6 +159,44 @@ class QueueCostTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"new", "dead", "none"})
+    void ten_times_the_instances_cost_a_health_check_at_most_three_times_the_buffers(String item) throws Exception {
+        Cost small = healthCheck(100, item);
+        Cost medium = healthCheck(1_000, item);
+        Cost large = healthCheck(10_000, item);
+
+        assertThat(medium.value()).as("%s%n%s", small, medium).isLessThanOrEqualTo(small.value() * 3);
+        assertThat(large.value()).as("%s%n%s", medium, large).isLessThanOrEqualTo(medium.value() * 3);
+    }
+
+    /** Each instance holds one new item, one dead item, or none. */
+    private static Cost healthCheck(int instances, String item) throws Exception {
+        try (Node node = new Node(1)) {
+            node.register(0, instances, "order");
+            if (!item.equals("none")) {
+                node.append("order", 1);
+                node.awaitItems(instances);
+            }
+            node.fanout.close();
+            if (item.equals("dead")) {
+                node.database.execute("with gone as (delete from fanout.queue_item returning *)"
+                        + " insert into fanout.queue_held (instance, no, entity_no, version, enqueued_at, attempts, failures, state, tenant)"
+                        + " select instance, no, entity_no, version, enqueued_at, 1, 1, 'DEAD', tenant from gone");
+            }
+            // An engine that is not started sends no other statement.
+            node.build();
+            int checks = 10;
+            for (int i = -checks; i < checks; i++) {
+                if (i == 0) {
+                    node.resetCounts();
+                }
+                node.fanout.inspect().problems(node.fanout.status());
+            }
+            return node.cost(BUFFERS, checks);
+        }
+    }
+
     @Test
     void a_queue_that_gets_no_item_adds_at_most_five_statements_to_an_event() throws Exception {
         Cost one;
@@ -213,9 +253,7 @@ class QueueCostTest {
         final Semaphore handled = new Semaphore(0);
         Fanout<Connection> fanout;
         private final long oid = monitor.number("select oid from pg_database where datname = ?", database.name());
-        /** The health check runs at fixed times, with or without events, and reads a bounded number of instances. */
-        private final String ownStatements =
-                "pg_stat_statements where dbid = " + oid + " and query not like '%read-statistics%'";
+        private final String ownStatements = "pg_stat_statements where dbid = " + oid;
 
         private final int queues;
         private int entities;
@@ -231,13 +269,17 @@ class QueueCostTest {
         }
 
         private void start() {
+            build();
+            fanout.start();
+        }
+
+        void build() {
             FanoutBuilder<Connection> builder =
                     Fanout.builder(PostgresStore.of(pool)).stream("orders", s -> s.entities("order"));
             for (int queue = 0; queue < queues; queue++) {
                 builder.child("jobs" + queue, c -> c.of("orders").queue());
             }
             fanout = builder.build();
-            fanout.start();
         }
 
         void register(int queue, int instances, String type) {
