@@ -2,11 +2,14 @@
 package dev.fanout.micrometer;
 
 import dev.fanout.Audits;
+import dev.fanout.Fanout;
 import dev.fanout.Inspector;
 import dev.fanout.Queue;
 import dev.fanout.RateLimits.Limit;
 import dev.fanout.Status;
+import dev.fanout.spi.internal.engine.EngineAccess;
 import io.micrometer.core.instrument.Counter;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -90,12 +93,20 @@ final class EngineMeters {
         group.gauge("fanout.dead.nodes", "Registered nodes without a heartbeat", () -> diagnosed("dead_node"));
     }
 
-    void start() {
+    void start(Fanout<?> fanout) {
         poller.start(status -> {
             tables.refresh();
             audits.refresh();
             // A failure MUST fail the whole refresh. Otherwise alerts would end, and no other would start.
-            update(status, inspector.get().problems(status), inspector.get().queues(), rateLimits.get());
+            List<Queue.Statistics> statistics = new ArrayList<>();
+            List<Status.Problem> found = EngineAccess.find(fanout)
+                    .map(engine -> engine.problems(status, statistics::addAll))
+                    .orElseGet(() -> {
+                        // A mock has no engine.
+                        statistics.addAll(inspector.get().queues());
+                        return inspector.get().problems(status);
+                    });
+            update(status, found, statistics, rateLimits.get());
         });
     }
 

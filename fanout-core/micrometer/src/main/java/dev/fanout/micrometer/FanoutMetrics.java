@@ -84,7 +84,7 @@ public final class FanoutMetrics implements AutoCloseable {
                 () -> fanout.audits().list(),
                 () -> fanout.rateLimits().list());
         listener.recordTo(meters);
-        meters.start();
+        meters.start(fanout);
     }
 
     /** Stops the refresh thread and removes the meters. The metrics can be bound again afterwards. */

@@ -26,12 +26,14 @@ import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
@@ -225,6 +227,38 @@ class FanoutMetricsTest {
         elsewhere.acknowledge(elsewhere.claim(EntityRef.DEFAULT_TENANT, "first", 10, Duration.ofMinutes(1)));
 
         awaitValue("fanout_queue_depth{child=\"work\"}", 2);
+    }
+
+    @Test
+    void the_queue_gauges_and_the_problems_share_one_reading() throws Exception {
+        UnaryOperator<FanoutBuilder<Connection>> queue =
+                b -> b.child("work", c -> c.of("orders").queue());
+        try (Fanout<Connection> writer = build(database.pool(4), queue)) {
+            writer.queue("work").register(InstanceSpec.of("only"));
+            writer.start();
+            append(writer, "a", "b");
+            await().atMost(PATIENCE).until(() -> database.number("select count(*) from fanout.queue_item") == 2);
+        }
+        AtomicInteger readings = new AtomicInteger();
+        metrics = new FanoutMetrics(Duration.ofHours(1), Tags.empty());
+        metrics.bind(build(counting(DataSource.class, database.pool(2), "read-statistics", readings), queue), registry);
+
+        awaitValue("fanout_queue_items{child=\"work\"}", 2);
+        assertThat(readings).hasValue(1);
+    }
+
+    /** Wraps a data source or a connection, and counts the prepared statements that contain a text. */
+    private static <T> T counting(Class<T> type, T target, String text, AtomicInteger count) {
+        return type.cast(Proxy.newProxyInstance(
+                FanoutMetricsTest.class.getClassLoader(), new Class<?>[] {type}, (proxy, method, args) -> {
+                    if (method.getName().equals("prepareStatement") && ((String) args[0]).contains(text)) {
+                        count.incrementAndGet();
+                    }
+                    Object result = method.invoke(target, args);
+                    return method.getName().equals("getConnection")
+                            ? counting(Connection.class, (Connection) result, text, count)
+                            : result;
+                }));
     }
 
     @Test

@@ -3,8 +3,10 @@ package dev.fanout.internal.admin;
 
 import dev.fanout.Append;
 import dev.fanout.EntityRef;
+import dev.fanout.Queue;
 import dev.fanout.Rebuild;
 import dev.fanout.Settings;
+import dev.fanout.Status;
 import dev.fanout.internal.append.AppendPlan;
 import dev.fanout.internal.append.BatchOrder;
 import dev.fanout.internal.delivery.ReplayAppendDetector;
@@ -29,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * Implements the operations that other modules obtain from {@link EngineAccess}.
@@ -71,6 +74,15 @@ public final class EngineInternals<T> implements EngineAccess.Internals<T> {
             }
         }
         return stores;
+    }
+
+    @Override
+    public List<Status.Problem> problems(Status status, Consumer<List<Queue.Statistics>> queues) {
+        return new ProblemFinder(engine, status).find(() -> {
+            List<Queue.Statistics> read = new DefaultInspector(engine).queues();
+            queues.accept(read);
+            return read;
+        });
     }
 
     @Override

@@ -3,11 +3,15 @@ package dev.fanout.spi.internal.engine;
 
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
+import dev.fanout.Queue;
+import dev.fanout.Status;
 import dev.fanout.StreamSpec;
 import dev.fanout.spi.Layout;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +40,11 @@ public final class EngineAccess {
      *
      * @param <T> the store's transaction handle
      */
-    public interface Internals<T> extends DirectAppends<T>, ChildBackfills, TestResets {}
+    public interface Internals<T> extends DirectAppends<T>, ChildBackfills, TestResets {
+
+        /** As {@code Inspector.problems}, and passes on the statistics that it reads if there is a queue. */
+        List<Status.Problem> problems(Status status, Consumer<List<Queue.Statistics>> queues);
+    }
 
     /** The internal side of a builder. */
     public interface Declarations {
