@@ -41,6 +41,7 @@ final class JobsFigure implements Figure {
         contenders.put("hand", HandJobQueue::new);
         Peers.schedulerJobs().ifPresent(scheduler -> contenders.put("dbscheduler", scheduler));
         contenders.put("fanout", FanoutJobQueue::new);
+        contenders.put("projection", ProjectionJobQueue::new);
         Map<Metric, Rounds<String>> results = new EnumMap<>(Metric.class);
         // The first round warms the JVM up.
         for (int round = -1; round < bench.form().comparison().rounds(); round++) {
