@@ -48,10 +48,14 @@ final class ClaimThrottle {
         this.onPermits = onPermits;
     }
 
+    boolean isLimited() {
+        limiter.refreshIfStale();
+        return limiter.isLimited(queue);
+    }
+
     /** Claims up to {@code most} items from the instances in turn, and skips those that have no permits. */
     List<Claim> claim(List<Line> lines, int most, Duration lease, StoreClaim store) {
-        limiter.refreshIfStale();
-        if (!limiter.isLimited(queue)) {
+        if (!isLimited()) {
             return store.claim(lines, most, lease);
         }
         Map<Line, TokenBucket> buckets = new HashMap<>();

@@ -9,11 +9,13 @@ import dev.fanout.internal.log.QueueItemEventCache.Found;
 import dev.fanout.spi.Claims.Claim;
 import dev.fanout.spi.Claims.Holding;
 import dev.fanout.spi.Claims.Line;
+import dev.fanout.spi.LogRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** Reads the events of claimed items, and gives back the claims whose events it cannot read. Thread-safe. */
 final class ItemLoader {
@@ -36,6 +38,17 @@ final class ItemLoader {
         this.itemEventCache = itemEventCache;
         this.settler = settler;
         this.settings = settings;
+    }
+
+    /** Returns the items of claims that came with their events. If any is left out, it reads them all. */
+    List<Item> load(Line line, List<Claim> got, List<LogRecord> events) {
+        itemEventCache.dropIfStale();
+        return events.size() < got.size()
+                ? load(List.of(line), got)
+                : IntStream.range(0, got.size())
+                        .<Item>mapToObj(i -> new ClaimedItem(
+                                queue, line, got.get(i), events.get(i).event()))
+                        .toList();
     }
 
     /** Returns the items of some claims on the given instances. */

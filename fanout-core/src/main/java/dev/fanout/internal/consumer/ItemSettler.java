@@ -86,6 +86,11 @@ public final class ItemSettler {
         return settled(items, splitByOutcome(items, claims::acknowledge));
     }
 
+    /** Records that a claim has removed completed items. */
+    void acknowledged(List<ClaimedItem> items) {
+        settled(items, new Settled(List.copyOf(items), List.of()));
+    }
+
     /** Releases items without counting a failure. They become available after the delay. */
     public Settled release(List<? extends Item> items, Duration delay) {
         return retry(items, delay, false, null);

@@ -79,6 +79,9 @@ final class OutcomeRecorder {
 
     /** Stores the outcomes. If the store fails, the rest stay for the next call. */
     void settle() {
+        if (unsettled.isEmpty()) {
+            return;
+        }
         // MUST precede the outcomes, because after a crash a stored failure returns only as a retry.
         if (lastCalls.servesSeveral()) {
             markInstances();
@@ -87,10 +90,7 @@ final class OutcomeRecorder {
                 unsettled.stream().filter(one -> one.outcome().acknowledged()).toList();
         if (!done.isEmpty()) {
             settler.acknowledge(items(done));
-            starvation.ended();
-            prober.succeeded();
-            done.forEach(one -> retries.settled(one, null));
-            settled(done);
+            acknowledged(done);
         }
         Map<Claim, Requeued> requeued = settler.requeued(unsettled.stream()
                 .filter(one -> !(one.outcome() instanceof Outcome.Retry))
@@ -113,6 +113,40 @@ final class OutcomeRecorder {
             }
             settled(some);
         });
+    }
+
+    /** Stores the outcomes, unless all are completed first attempts, which the caller may send with a claim. */
+    void settleUnlessAllDone() {
+        if (!unsettled.stream()
+                .allMatch(one -> one.outcome().acknowledged() && one.item().attempt() == 1)) {
+            settle();
+        } else if (!unsettled.isEmpty()) {
+            // The report and the size of that claim depend on the success.
+            starvation.ended();
+            pacer.settled();
+        }
+    }
+
+    List<ClaimedItem> unsettled() {
+        return items(unsettled);
+    }
+
+    /** Records that a claim has acknowledged the unsettled items, except some that stay for {@link #settle}. */
+    void acknowledgedExcept(List<Claim> unacknowledged) {
+        List<Handled> done = unsettled.stream()
+                .filter(one -> !unacknowledged.contains(one.item().claim()))
+                .toList();
+        if (!done.isEmpty()) {
+            settler.acknowledged(items(done));
+            acknowledged(done);
+        }
+    }
+
+    private void acknowledged(List<Handled> done) {
+        starvation.ended();
+        prober.succeeded();
+        done.forEach(one -> retries.settled(one, null));
+        settled(done);
     }
 
     /** Stores which instances work again, and which have begun to fail. A retry that fails may be a poison item, and marks nothing. */

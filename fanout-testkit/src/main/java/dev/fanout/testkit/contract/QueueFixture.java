@@ -41,6 +41,7 @@ abstract class QueueFixture<T> extends StoreFixture<T> {
     Claims claims;
     Attachment queue;
     Lease lease;
+    Lease relay;
 
     /** Publishes nine events: versions 1 to 3 of the entities a, b and c, interleaved. */
     @BeforeEach
@@ -53,7 +54,8 @@ abstract class QueueFixture<T> extends StoreFixture<T> {
                 appended(AppendBuilder.to(id).event(route(assets(0))));
             }
         }
-        placed(new PollBuilder(takeLane()));
+        relay = takeLane();
+        placed(new PollBuilder(relay));
         lease = take("child/jobs/0");
     }
 

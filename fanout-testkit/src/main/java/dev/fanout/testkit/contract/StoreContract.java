@@ -69,6 +69,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** The claim that carries an acknowledgement and returns events. */
+    @Nested
+    class ClaimingNext extends NextClaimContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** The checks of idle relays and consumers. */
     @Nested
     class Idling extends IdleContract<T> {

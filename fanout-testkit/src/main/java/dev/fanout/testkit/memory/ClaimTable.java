@@ -133,6 +133,37 @@ final class ClaimTable {
                 && of(instanceNo).allMatch(entry -> entry.itemState() == ItemState.DEAD);
     }
 
+    /** Returns whether {@link #claimNext} keeps every entity's order, and leaves no other work undone. */
+    boolean canClaimNext(long instanceNo, InstanceSpec spec, int maxItems, Instant now) {
+        Set<Long> busy = entities(instanceNo);
+        return spec.policy() == Policy.FIFO
+                && !queues.isPaused(instanceNo)
+                && of(instanceNo).allMatch(entry -> entry.itemState() == ItemState.DEAD)
+                && queues.items(instanceNo).headMap(last.getOrDefault(instanceNo, 0L), true).keySet().stream()
+                        .allMatch(no -> leaseDeadlines
+                                .getOrDefault(new ItemKey(instanceNo, no), now)
+                                .isAfter(now))
+                && next(instanceNo, spec.inFlight(), maxItems).stream()
+                        .noneMatch(item -> busy.contains(item.entityNo()));
+    }
+
+    /** Claims the items that follow those in flight. */
+    List<Claim> claimNext(long instanceNo, int inFlightLimit, int maxItems, Instant until) {
+        List<Claim> claims = new ArrayList<>();
+        for (QueuedItem item : next(instanceNo, inFlightLimit, maxItems)) {
+            claims.add(markInFlight(item, until));
+            undoLog.put(last, instanceNo, item.no());
+        }
+        return claims;
+    }
+
+    private List<QueuedItem> next(long instanceNo, int inFlightLimit, int maxItems) {
+        int room = inFlightLimit - inFlight(instanceNo).size();
+        return waiting(instanceNo, Policy.FIFO)
+                .limit(Math.max(0, Math.min(maxItems, room)))
+                .toList();
+    }
+
     /** Claims items of any kind if the selection is null. */
     List<Claim> claim(
             long instanceNo,
@@ -423,7 +454,7 @@ final class ClaimTable {
     }
 
     /** Removes a claimed item from its instance queue, if present. */
-    private Optional<QueuedItem> take(Claim claim) {
+    Optional<QueuedItem> take(Claim claim) {
         QueuedItem item = queues.items(claim.line()).get(claim.no());
         return item != null && matches(claim, item) ? take(claim.line(), claim.no()) : Optional.empty();
     }

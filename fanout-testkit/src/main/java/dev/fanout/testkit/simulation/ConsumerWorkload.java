@@ -33,6 +33,12 @@ final class ConsumerWorkload {
                         context.randomDuration(MAX_INTERVAL),
                         () -> cluster.randomNode().ifPresent(this::startConsumer));
             }
+            if (context.options().seed() % 2 != 0) {
+                for (String tenant : context.tenants()) {
+                    scheduleNamedConsumer(tenant);
+                    scheduleNamedConsumer(tenant);
+                }
+            }
         }
     }
 
@@ -82,18 +88,31 @@ final class ConsumerWorkload {
 
     private void startConsumer(Node node) {
         context.tryRequest(() -> queue(node)
-                .consume(ConsumerSpec.of(item -> handle(node, item))
+                .consume(ConsumerSpec.of(item -> handle(node, item, 12))
                         .concurrency(2)
                         .lease(LEASE)));
     }
 
-    private Outcome handle(Node node, Item item) {
+    /** Its calls fail rarely, because an instance with a held item is claimed from like any other. */
+    private void scheduleNamedConsumer(String tenant) {
+        context.schedule(
+                context.randomDuration(MAX_INTERVAL),
+                () -> cluster.randomNode()
+                        .ifPresent(node -> context.tryRequest(() -> queue(node)
+                                .consume(ConsumerSpec.of(item -> handle(node, item, 100))
+                                        .instance(tenant, QueueWorkload.ALL)
+                                        .concurrency(2)
+                                        .lease(LEASE)))));
+    }
+
+    /** Leaves three in {@code outOf} items unacknowledged. */
+    private Outcome handle(Node node, Item item, int outOf) {
         context.workloads().forEach(workload -> workload.itemReceived(node, item));
         node.process().takeTime(context.randomDuration(Duration.ofMillis(50)));
         if (RetryScheduleWorkload.isUnreachable(context, item.event())) {
             return RetryScheduleWorkload.networkError();
         }
-        return switch (context.random().nextInt(12)) {
+        return switch (context.random().nextInt(outOf)) {
             case 0 -> Outcome.failed(new IllegalStateException("simulated failure"));
             case 1 -> Outcome.retry(context.randomDuration(LEASE));
             case 2 -> Outcome.park("simulated rejection");

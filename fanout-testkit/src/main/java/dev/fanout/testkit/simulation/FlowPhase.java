@@ -136,9 +136,9 @@ final class FlowPhase {
         fanout.start();
         if (setup.kind() == Kind.CONSUMER) {
             fanout.queue(CHILD).register(InstanceSpec.of(WORKER).inFlight(100));
-            fanout.queue(CHILD)
-                    .consume(
-                            ConsumerSpec.of(item -> handler.apply(item.event())).concurrency(setup.concurrency()));
+            ConsumerSpec consumer =
+                    ConsumerSpec.of(item -> handler.apply(item.event())).concurrency(setup.concurrency());
+            fanout.queue(CHILD).consume(setup.seed() % 2 == 0 ? consumer : consumer.instance(WORKER));
         }
         pass(START, () -> false);
     }

@@ -59,6 +59,11 @@ final class LateCallChecker {
             case "claim", "claimPlain" ->
                 leased(node, result instanceof SelectiveClaims.Claimed claimed ? claimed.claims() : result, List.of());
             case "claimInBulk" -> leased(node, ((InstanceProbes.BulkClaim) result).claims(), List.of());
+            case "claimNext" -> {
+                InstanceProbes.NextClaim next = (InstanceProbes.NextClaim) result;
+                leased(node, next.claims(), List.of());
+                returned(node, "events", arguments, next.events());
+            }
             case "hold" -> {
                 if (((Claims.Holding) arguments[1]).inFlight()) {
                     leased(node, arguments[0], (List<?>) result);

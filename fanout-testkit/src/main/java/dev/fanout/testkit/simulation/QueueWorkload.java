@@ -32,6 +32,9 @@ final class QueueWorkload {
      */
     static final String FLAKY_FILTER = "flaky";
 
+    /** The FIFO instance that each tenant has from the start. */
+    static final String ALL = "all";
+
     private static final Duration TIME_LIMIT = Duration.ofMinutes(5);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final String SLOW = "slow";
@@ -55,7 +58,7 @@ final class QueueWorkload {
     }
 
     private void start(String tenant) {
-        register(InstanceSpec.of(tenant, "all").inFlight(4).filter(FLAKY_FILTER));
+        register(InstanceSpec.of(tenant, ALL).inFlight(4).filter(FLAKY_FILTER));
         register(InstanceSpec.of(tenant, SLOW).depthLimit(SMALL_DEPTH_LIMIT).filter(FLAKY_FILTER));
         for (Policy policy : Policy.values()) {
             InstanceSpec late = InstanceSpec.of(tenant, "late-" + policy)

@@ -81,10 +81,10 @@ final class SlowHandlerNode {
         fanout.start();
         if (setup.isQueue()) {
             fanout.queue(CHILD).register(InstanceSpec.of(WORKER).inFlight(setup.inFlight()));
-            fanout.queue(CHILD)
-                    .consume(ConsumerSpec.of(item -> handler.apply(item.event()))
-                            .concurrency(setup.concurrency())
-                            .lease(setup.lease()));
+            ConsumerSpec consumer = ConsumerSpec.of(item -> handler.apply(item.event()))
+                    .concurrency(setup.concurrency())
+                    .lease(setup.lease());
+            fanout.queue(CHILD).consume(setup.namesInstance() ? consumer.instance(WORKER) : consumer);
         }
     }
 

@@ -72,6 +72,11 @@ record SlowHandlerSetup(
         return kind == Kind.QUEUE;
     }
 
+    /** Returns whether the consumers name their instance. A draw of its own would change the runs of pinned seeds. */
+    boolean namesInstance() {
+        return (partitions + entities) % 2 == 0;
+    }
+
     boolean isRebuild() {
         return source == Source.REBUILD || source == Source.REBUILD_BESIDE;
     }

@@ -124,6 +124,15 @@ final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
                 queueChecker.claimed(instances, claimed.claims(), lease, store.claims());
                 return claimed;
             }
+
+            @Override
+            public NextClaim claimNext(
+                    List<Claims.Claim> done, String queue, Claims.Line instance, int most, Duration lease) {
+                NextClaim next = probes.claimNext(done, queue, instance, most, lease);
+                queueChecker.acknowledged(done, next.unacknowledged());
+                queueChecker.claimed(List.of(instance.no()), next.claims(), lease, store.claims());
+                return next;
+            }
         };
     }
 

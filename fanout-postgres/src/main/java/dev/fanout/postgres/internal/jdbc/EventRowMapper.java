@@ -86,8 +86,14 @@ public final class EventRowMapper {
 
     /** Reads the current row, unless the statement left out its payload. */
     public Optional<LogRecord> recordIfComplete() throws SQLException {
+        return recordIfComplete(0);
+    }
+
+    public Optional<LogRecord> recordIfComplete(int incarnation) throws SQLException {
         String payload = text(Column.PAYLOAD);
-        return payload == null ? Optional.empty() : Optional.of(record(payload, number(Column.TENANT_SEQ), 0));
+        return payload == null
+                ? Optional.empty()
+                : Optional.of(record(payload, number(Column.TENANT_SEQ), incarnation));
     }
 
     private LogRecord record(String payload, long tenantSequence, int incarnation) throws SQLException {

@@ -121,7 +121,7 @@ class IdleCostTest extends VirtualScene {
         time.pass(MINUTE);
 
         assertThat(count("contents")).isBetween(60, 120);
-        assertThat(calls).doesNotContain("line", "claim", "claimInBulk", "dead");
+        assertThat(calls).doesNotContain("line", "claim", "claimInBulk", "claimNext", "dead");
     }
 
     @Test
@@ -132,7 +132,7 @@ class IdleCostTest extends VirtualScene {
         append(api, "1");
 
         assertThat(time.passUntil(() -> handled == 1, MINUTE)).isZero();
-        assertThat(calls).contains("claimInBulk").doesNotContain("contents");
+        assertThat(calls).contains("claimNext").doesNotContain("contents", "events");
     }
 
     @ParameterizedTest

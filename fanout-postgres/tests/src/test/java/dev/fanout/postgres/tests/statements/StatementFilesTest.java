@@ -202,6 +202,7 @@ class StatementFilesTest {
                         "cursor/advance-many",
                         "cursor/enqueue",
                         "queue/claim-in-bulk",
+                        "queue/claim-next",
                         "queue/claim-singly",
                         "queue/read-events",
                         "queue/acknowledge-items")

@@ -106,6 +106,13 @@ final class Witness extends ForwardingStore<Connection> {
                 });
                 return claimed.get();
             }
+
+            /** Needs no record, because the witnessed consumer names no instance. */
+            @Override
+            public NextClaim claimNext(
+                    List<Claims.Claim> done, String queue, Claims.Line instance, int most, Duration lease) {
+                return probes.claimNext(done, queue, instance, most, lease);
+            }
         };
     }
 

@@ -243,6 +243,12 @@ enum BrokenEngine {
             "putBehind(instanceNo, now);",
             "",
             Use.QUEUES),
+    ITEM_IN_FLIGHT_OVERTAKEN(
+            "the claim of a named instance takes an entity's later event while an earlier one is in flight",
+            "dev.fanout.testkit.memory.ClaimTable",
+            "busy.contains(item.entityNo())",
+            "false",
+            Use.QUEUES),
 
     NEWEST_EVENT_PRUNED(
             "the policy latest prunes an event that nothing supersedes",
@@ -409,6 +415,12 @@ enum BrokenEngine {
             "long pause = itemDispatcher.turnIn(Turn.FIRST_ATTEMPT);",
             "long pause = 0;",
             "BACKOFF"),
+    FAILED_ITEM_ACKNOWLEDGED(
+            "a consumer acknowledges a failed item with its next claim",
+            "dev.fanout.internal.consumer.OutcomeRecorder",
+            "one.outcome().acknowledged() && one.item().attempt() == 1",
+            "one.item().attempt() == 1",
+            "RECOVERY"),
     ITEM_RECOVERY_IGNORED(
             "a consumer's items wait for their schedule although their target is back",
             "dev.fanout.internal.consumer.RetryClaimer",

@@ -1,0 +1,58 @@
+-- Claims the next items of one FIFO instance, also beside those in flight, and reads their events. It may follow acknowledge-items.sql.
+-- Returns no row if the instance needs claim-singly.sql: it is locked or paused, has held or skipped items or an expired lease, or one of
+--   the next items follows one in flight of its entity. Otherwise a row per item, or one row without an item: the columns of
+--   claim-in-bulk.sql, the in-flight limit, the incarnation, and the columns of read-log.sql. A payload over :max_size is left out.
+-- Reads: queue_flight by its last entry, queue_item from the floor on, the other tables by one probe per instance or item
+-- Writes: queue_flight · Locks: the replaced row, as claim-in-bulk.sql, whose rules for the step and the snapshot apply here too
+-- MUST compare the instance's name, because the caller takes a row as proof that the number is still right.
+-- MUST NOT wait for a row, because the acknowledgement holds rows that another claim may need.
+with next as materialized (
+    select i.in_flight, f.place, f.step, b.items as busy, b.until, n.items[: r.room] as items, n.entities[: r.room] as entities,
+           n.versions[: r.room] as versions, n.newest, r.room > 0 and pg_catalog.cardinality(n.items) <= r.room as drained
+      from (select k.no, k.in_flight from ${schema}.queue_instance k
+             where k.no = :instance::bigint
+               and (k.tenant, k.id, (select q.name from ${schema}.queue q where q.no = k.queue))
+                   is not distinct from (:tenant::text, :id::text, :queue::text)
+               and k.policy = 'FIFO' and k.removed_at is null and not k.paused
+               and not exists (select from ${schema}.queue_held h where h.instance = k.no and h.state <> 'DEAD' offset 0)
+             limit 1) i
+     cross join lateral (select c.ctid as place, c.step, c.floor, c.items, c.until,
+                                coalesce(c.items[pg_catalog.cardinality(c.items)], c.floor - 1) as last
+                           from ${schema}.queue_flight c
+                          where c.instance = i.no
+                            and c.step = (select s.step from ${schema}.queue_flight s where s.instance = i.no order by s.step desc limit 1)
+                            for no key update skip locked) f
+     cross join lateral (select pg_catalog.array_agg(l.no) as items, pg_catalog.array_agg(l.entity_no) as entities,
+                                pg_catalog.array_agg(coalesce(f.until[l.nth], f.until[1])) as until, count(*) as size, count(l.nth) as listed
+                           from (select q.no, q.entity_no, pg_catalog.array_position(f.items, q.no) as nth from ${schema}.queue_item q
+                                  where q.instance = i.no and q.no between f.floor and f.last
+                                  order by q.no limit pg_catalog.cardinality(f.items) + 1) l) b
+     cross join lateral (select greatest(0, least(:most::integer, i.in_flight - b.size))::integer as room) r
+     cross join lateral (select pg_catalog.array_agg(l.no) as items, pg_catalog.array_agg(l.entity_no) as entities,
+                                pg_catalog.array_agg(l.version) as versions, max(l.enqueued_at) as newest
+                           from (select q.no, q.entity_no, q.version, q.enqueued_at from ${schema}.queue_item q
+                                  where q.instance = i.no and q.no > f.last order by q.no limit r.room + 1) l) n
+     where b.size = 0 or b.listed = b.size and now() < all (b.until) and (n.entities[: r.room] && b.entities) is not true
+), deleted as (
+    delete from ${schema}.queue_flight f where f.ctid = (select n.place from next n where n.items <> '{}')
+), added as (
+    insert into ${schema}.queue_flight (instance, step, floor, items, until)
+    select :instance::bigint, n.step + 1, coalesce(n.busy[1], n.items[1]), n.busy || n.items,
+           n.until || pg_catalog.array_fill(now() + :lease_micros * interval '1 microsecond', array[pg_catalog.cardinality(n.items)])
+      from next n
+     where n.items <> '{}'
+)
+select :instance::bigint, t.no, 1, t.item_entity, t.item_version, ceil(date_part('epoch', n.newest) * 1000000)::bigint, n.drained, n.in_flight,
+       (select c.no from ${schema}.incarnation c order by c.no desc limit 1),
+       0::bigint as position, 0::bigint as committed_at, t.tenant_seq, e.*
+  from next n
+  left join lateral (select unnest(n.items) as no, unnest(n.entities) as item_entity, unnest(n.versions) as item_version,
+                            unnest(${schema}.tenant_sequences(pg_catalog.array_fill(:instance::bigint, array[pg_catalog.cardinality(n.items)]),
+                                                              n.entities, n.versions)) as tenant_seq
+                      where n.items <> '{}') t on true
+  left join lateral (select ${include:event-columns e.size <= :max_size::integer}
+                       from ${schema}.event e
+                      cross join lateral (select k.tenant, k.type as entity_type, k.id as entity_id from ${schema}.entity k
+                                           where k.no = e.entity_no offset 0) k
+                      where e.entity_no = t.item_entity and e.version = t.item_version
+                     offset 0) e on true

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.contract;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.fanout.InstanceSpec;
+import dev.fanout.InstanceSpec.Policy;
+import dev.fanout.spi.Claims.Claim;
+import dev.fanout.spi.Claims.Holding;
+import dev.fanout.spi.Claims.Line;
+import dev.fanout.spi.internal.InstanceControls;
+import dev.fanout.spi.internal.InstanceProbes;
+import dev.fanout.spi.internal.InstanceProbes.NextClaim;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests {@code InstanceProbes.claimNext}. */
+abstract class NextClaimContract<T> extends QueueFixture<T> {
+
+    private static final List<Claim> NONE = List.of();
+
+    @Test
+    void one_call_acknowledges_claims_beside_the_items_in_flight_and_reads_the_events() {
+        Line line = instance(3);
+        List<Claim> first = claims.claimPlain(List.of(line.no()), 2, MINUTE);
+
+        NextClaim next = next(first.subList(0, 1), line, 10);
+
+        assertThat(names(next.claims())).containsExactly("c1", "a2");
+        assertThat(next.events())
+                .usingRecursiveComparison()
+                .isEqualTo(next.claims().stream()
+                        .map(claim -> claims.events(List.of(claim)).get(0))
+                        .toList());
+        assertThat(next.unacknowledged()).isEmpty();
+        assertThat(next.inFlightLimit()).isEqualTo(3);
+        assertThat(next.drained()).isFalse();
+        assertThat(claims.acknowledge(first)).containsExactly(first.get(0));
+        assertThat(claims.acknowledge(next.claims())).isEmpty();
+    }
+
+    @Test
+    void the_limit_in_flight_counts_the_claims_of_every_kind() {
+        Line line = instance(2);
+        assertThat(names(claim(line.no(), 1))).containsExactly("a1");
+        assertThat(names(next(NONE, line, 10).claims())).containsExactly("b1");
+
+        assertThat(next(NONE, line, 10)).isEqualTo(new NextClaim(NONE, List.of(), NONE, 2, false));
+        assertThat(claim(line.no(), 10)).isEmpty();
+        assertThat(claims.claimPlain(List.of(line.no()), 10, MINUTE)).isEmpty();
+    }
+
+    @Test
+    void only_the_claim_of_the_last_item_drains_the_instance() {
+        Line line = instance(10);
+        NextClaim most = next(NONE, line, 8);
+        NextClaim last = next(most.claims(), line, 1);
+        NextClaim empty = next(last.claims(), line, 1);
+
+        assertThat(names(most.claims())).containsExactly("a1", "b1", "c1", "a2", "b2", "c2", "a3", "b3");
+        assertThat(most.drained()).isFalse();
+        assertThat(last.drained()).isTrue();
+        assertThat(empty).isEqualTo(new NextClaim(NONE, List.of(), NONE, 10, false));
+    }
+
+    @Test
+    void an_entity_in_flight_refuses_the_claim_and_so_does_the_item_that_a_single_claim_then_skips() {
+        Line line = instance(10);
+        List<Claim> first = next(NONE, line, 3).claims();
+
+        assertRefused(next(first.subList(1, 3), line, 1));
+        List<Claim> passing = claim(line.no(), 1);
+        assertThat(names(passing)).containsExactly("b2");
+        assertRefused(next(first.subList(0, 1), line, 1));
+        assertThat(names(claim(line.no(), 1))).containsExactly("a2");
+    }
+
+    @Test
+    void a_held_item_refuses_the_claim_and_a_dead_one_does_not() {
+        Line line = instance(10);
+        List<Claim> first = next(NONE, line, 2).claims();
+        claims.hold(first.subList(0, 1), FAILED);
+
+        assertRefused(next(first.subList(1, 2), line, 1));
+        claims.hold(claim(line.no(), 1), FAILED);
+        assertThat(names(next(NONE, line, 1).claims())).containsExactly("c1");
+    }
+
+    @Test
+    void each_item_keeps_its_own_lease_and_an_expired_one_refuses_the_claim() {
+        Line line = instance(10);
+        List<Claim> first = next(NONE, line, 1).claims();
+        List<Claim> expired = probes().claimNext(NONE, QUEUE, line, 1, AT_ONCE).claims();
+
+        assertRefused(next(NONE, line, 1));
+        assertThat(names(claim(line.no(), 2))).containsExactly("b1", "c1");
+        assertThat(next(List.of(first.get(0), expired.get(0)), line, 1).unacknowledged())
+                .isEqualTo(expired);
+        assertThat(claims.acknowledge(expired)).isEqualTo(expired);
+    }
+
+    @Test
+    void a_renewed_item_is_left_to_the_ordinary_acknowledgement() {
+        Line line = instance(10);
+        List<Claim> renewed = next(NONE, line, 1).claims();
+        claims.hold(renewed, new Holding(true, MINUTE, false, 0, null));
+
+        assertThat(next(renewed, line, 1)).isEqualTo(new NextClaim(NONE, List.of(), renewed, 0, false));
+        assertThat(claims.acknowledge(renewed)).isEmpty();
+    }
+
+    @Test
+    void an_instance_that_is_unordered_paused_removed_or_named_otherwise_refuses_the_claim() {
+        long lifo = registerAndEnqueue(InstanceSpec.of("lifo").policy(Policy.LIFO));
+        assertRefused(next(NONE, new Line(lifo, TENANT, "lifo"), 1));
+        Line line = instance(10);
+        assertRefused(next(NONE, new Line(line.no(), TENANT, "lifo"), 1));
+        assertRefused(next(NONE, new Line(line.no(), "other", line.id()), 1));
+        assertRefused(probes().claimNext(NONE, "other", line, 1, MINUTE));
+
+        InstanceControls controls = store.extension(InstanceControls.class).orElseThrow();
+        controls.pause(line.no(), true);
+        assertRefused(next(NONE, line, 1));
+        controls.pause(line.no(), false);
+        assertThat(next(NONE, line, 1).claims()).hasSize(1);
+        store.queues().remove(QUEUE, TENANT, line.id());
+        assertRefused(next(NONE, line, 1));
+    }
+
+    @Test
+    void a_large_event_is_left_out() throws Exception {
+        appended(AppendBuilder.to("large").event('"' + "x".repeat(10_000) + '"', route(assets(0))));
+        placed(new PollBuilder(relay));
+        long no = registerAndEnqueue(InstanceSpec.of("worker").inFlight(10));
+
+        NextClaim next = next(NONE, new Line(no, TENANT, "worker"), 10);
+
+        assertThat(next.claims()).hasSize(10);
+        assertThat(next.events()).hasSize(9);
+    }
+
+    private static void assertRefused(NextClaim next) {
+        assertThat(next).isEqualTo(new NextClaim(NONE, List.of(), NONE, 0, false));
+    }
+
+    private Line instance(int inFlight) {
+        return new Line(registerAndEnqueue(InstanceSpec.of("worker").inFlight(inFlight)), TENANT, "worker");
+    }
+
+    private NextClaim next(List<Claim> done, Line line, int most) {
+        return probes().claimNext(done, QUEUE, line, most, MINUTE);
+    }
+
+    private InstanceProbes probes() {
+        assumeTrue(store.extension(InstanceProbes.class).isPresent(), "the store does not implement InstanceProbes");
+        return store.extension(InstanceProbes.class).orElseThrow();
+    }
+}
