@@ -20,6 +20,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationContextAware;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 
@@ -87,9 +88,22 @@ public final class UndeclaredHandlers
         for (DeclaredBean bean = unchecked.poll(); bean != null; bean = unchecked.poll()) {
             check(bean, FanoutProjection.class, known.children());
             check(bean, FanoutConsumer.class, known.children());
+            checkMethods(bean, FanoutProjection.class);
+            checkMethods(bean, FanoutConsumer.class);
             check(bean, FanoutHandler.class, known.handlers());
             check(bean, FanoutSubscriber.class, known.subscribers());
         }
+    }
+
+    /** These annotations compile on any method, but apply only to one that returns a bean. */
+    private static void checkMethods(DeclaredBean bean, Class<? extends Annotation> annotation) {
+        EventRoutes.annotated(bean, annotation).stream()
+                .filter(method -> !AnnotatedElementUtils.hasAnnotation(method, Bean.class))
+                .forEach(method -> LOG.warn(
+                        "{} has @{} on its method {}, which fanout never calls. Move the annotation to the class, and add @OnEvent to the method",
+                        bean,
+                        annotation.getSimpleName(),
+                        method.getName()));
     }
 
     private static void check(DeclaredBean bean, Class<? extends Annotation> annotation, List<DeclaredBean> declared) {

@@ -3,7 +3,9 @@ package dev.fanout.spring.boot.internal.handlers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.ConsumerSpec;
 import dev.fanout.Fanout;
+import dev.fanout.Outcome;
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
@@ -117,6 +119,17 @@ class UndeclaredHandlersTest {
         }
     }
 
+    static class Misplaced {
+        @FanoutConsumer(queue = "invoices", stream = "orders")
+        void render(Placed order) {}
+
+        @Bean
+        @FanoutConsumer(queue = "jobs", stream = "orders")
+        ConsumerSpec.Handler jobs() {
+            return item -> Outcome.applied();
+        }
+    }
+
     private final TestDatabase database;
 
     UndeclaredHandlersTest(TestDatabase database) {
@@ -170,6 +183,14 @@ class UndeclaredHandlersTest {
 
             assertThat(context.getBean("secondName", Mailer.class).sent).containsExactly("1");
             assertThat(log.getAll()).doesNotContain("never calls it");
+        });
+    }
+
+    @Test
+    void aConsumerAnnotationOnAMethodThatReturnsNoBeanIsReported(CapturedOutput log) {
+        Applications.runner(database.dataSource(), Misplaced.class).run(context -> {
+            assertThat(context).hasNotFailed();
+            assertThat(log.getAll()).containsOnlyOnce("on its method").contains("@FanoutConsumer on its method render");
         });
     }
 
