@@ -41,6 +41,7 @@ public final class Subscriptions {
     private final SubscriberDispatcher dispatcher;
     private final Map<String, RunningFeed> feeds = new ConcurrentHashMap<>();
     private final Set<LocalSubscription> subscriptions = new HashSet<>();
+    private final Set<Integer> publishedStreams = ConcurrentHashMap.newKeySet();
     private boolean closed;
 
     private record RunningFeed(
@@ -181,10 +182,14 @@ public final class Subscriptions {
         });
     }
 
-    /** Wakes the readers of the streams that a publication wrote to. */
+    /**
+     * Wakes the readers of the streams that a publication wrote to. A number's first publication wakes all readers,
+     * because a stream that was deleted and declared again since its reader's last query has a new number.
+     */
     public void published(Set<Integer> streams) {
+        boolean hasNewNumber = publishedStreams.addAll(streams);
         for (RunningFeed running : feeds.values()) {
-            if (running.reader().mayBeAmong(streams)) {
+            if (hasNewNumber || running.reader().mayBeAmong(streams)) {
                 running.reading().signal();
             }
         }

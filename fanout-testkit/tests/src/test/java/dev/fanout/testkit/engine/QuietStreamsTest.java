@@ -57,17 +57,22 @@ class QuietStreamsTest extends VirtualScene {
         time.pass(HOUR.plus(MINUTE));
         assertThat(subscriberCalls).containsExactly("STREAM_DELETED");
 
-        Fanout<MemoryTransaction> second = withNotes();
-        time.pass(MINUTE);
-        for (String id : List.of("1", "2")) {
-            try (MemoryTransaction tx = database.begin()) {
-                second.append(tx, Append.to("note", id).event("saved", null));
-                tx.commit();
-            }
-            time.pass(SECOND);
-        }
+        declareNotesAndAppendTwo();
 
         assertThat(subscriberCalls).endsWith("2");
+    }
+
+    @Test
+    void a_publication_wakes_the_subscriber_of_a_stream_that_was_declared_again_between_two_polls() {
+        withNotes().close();
+        Fanout<MemoryTransaction> node = start("a");
+        subscribe(node, "notes");
+        time.pass(MINUTE);
+        node.deleteStream("notes");
+
+        declareNotesAndAppendTwo();
+
+        assertThat(subscriberCalls).startsWith("STREAM_DELETED").endsWith("2");
     }
 
     @Test
@@ -95,6 +100,18 @@ class QuietStreamsTest extends VirtualScene {
                 subscriberCalls.add(gap.name());
             }
         });
+    }
+
+    private void declareNotesAndAppendTwo() {
+        Fanout<MemoryTransaction> writer = withNotes();
+        time.pass(MINUTE);
+        for (String id : List.of("1", "2")) {
+            try (MemoryTransaction tx = database.begin()) {
+                writer.append(tx, Append.to("note", id).event("saved", null));
+                tx.commit();
+            }
+            time.pass(SECOND);
+        }
     }
 
     private Fanout<MemoryTransaction> withNotes() {
