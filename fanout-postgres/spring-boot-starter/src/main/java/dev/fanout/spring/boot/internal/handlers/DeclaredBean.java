@@ -77,12 +77,18 @@ record DeclaredBean(
     <A extends Annotation> MergedAnnotation<A> mergedAnnotation(Class<A> annotation) {
         var onClass =
                 MergedAnnotations.from(type, SearchStrategy.TYPE_HIERARCHY).get(annotation);
-        Method method = sink == null && factory.getMergedBeanDefinition(name) instanceof RootBeanDefinition root
-                ? root.getResolvedFactoryMethod()
-                : null;
+        Method method = factoryMethod();
         return onClass.isPresent() || method == null
                 ? onClass
                 : MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY).get(annotation);
+    }
+
+    /** Returns the {@code @Bean} method or other factory method that creates the bean, if any. */
+    @Nullable
+    Method factoryMethod() {
+        return sink == null && factory.getMergedBeanDefinition(name) instanceof RootBeanDefinition root
+                ? root.getResolvedFactoryMethod()
+                : null;
     }
 
     Object instance() {

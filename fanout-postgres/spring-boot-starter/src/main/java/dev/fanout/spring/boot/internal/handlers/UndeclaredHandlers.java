@@ -88,17 +88,19 @@ public final class UndeclaredHandlers
         for (DeclaredBean bean = unchecked.poll(); bean != null; bean = unchecked.poll()) {
             check(bean, FanoutProjection.class, known.children());
             check(bean, FanoutConsumer.class, known.children());
-            checkMethods(bean, FanoutProjection.class);
-            checkMethods(bean, FanoutConsumer.class);
+            checkMethods(bean, FanoutProjection.class, known.children());
+            checkMethods(bean, FanoutConsumer.class, known.children());
             check(bean, FanoutHandler.class, known.handlers());
             check(bean, FanoutSubscriber.class, known.subscribers());
         }
     }
 
     /** These annotations compile on any method, but apply only to one that returns a bean. */
-    private static void checkMethods(DeclaredBean bean, Class<? extends Annotation> annotation) {
+    private static void checkMethods(
+            DeclaredBean bean, Class<? extends Annotation> annotation, List<DeclaredBean> declared) {
         EventRoutes.annotated(bean, annotation).stream()
                 .filter(method -> !AnnotatedElementUtils.hasAnnotation(method, Bean.class))
+                .filter(method -> declared.stream().noneMatch(one -> method.equals(one.factoryMethod())))
                 .forEach(method -> LOG.warn(
                         "{} has @{} on its method {}, which fanout never calls. Move the annotation to the class, and add @OnEvent to the method",
                         bean,

@@ -22,6 +22,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.factory.support.BeanDefinitionBuilder;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -128,6 +130,11 @@ class UndeclaredHandlersTest {
         ConsumerSpec.Handler jobs() {
             return item -> Outcome.applied();
         }
+
+        @FanoutConsumer(queue = "exports", stream = "orders")
+        ConsumerSpec.Handler exports() {
+            return item -> Outcome.applied();
+        }
     }
 
     private final TestDatabase database;
@@ -188,10 +195,18 @@ class UndeclaredHandlersTest {
 
     @Test
     void aConsumerAnnotationOnAMethodThatReturnsNoBeanIsReported(CapturedOutput log) {
-        Applications.runner(database.dataSource(), Misplaced.class).run(context -> {
-            assertThat(context).hasNotFailed();
-            assertThat(log.getAll()).containsOnlyOnce("on its method").contains("@FanoutConsumer on its method render");
-        });
+        // XML's factory-bean and factory-method register such a definition.
+        var exports = BeanDefinitionBuilder.genericBeanDefinition().setFactoryMethodOnBean("exports", "misplaced");
+        Applications.runner(database.dataSource())
+                .withBean("misplaced", Misplaced.class)
+                .withInitializer(context -> ((BeanDefinitionRegistry) context)
+                        .registerBeanDefinition("exports", exports.getBeanDefinition()))
+                .run(context -> {
+                    assertThat(context).hasNotFailed();
+                    assertThat(log.getAll())
+                            .containsOnlyOnce("on its method")
+                            .contains("@FanoutConsumer on its method render");
+                });
     }
 
     private ApplicationContextRunner lazy(Class<?>... beans) {
