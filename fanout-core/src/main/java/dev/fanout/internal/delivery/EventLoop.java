@@ -120,7 +120,7 @@ final class EventLoop {
         boolean timedOut = watchdog.gaveUp() || (interrupted && !outcome.acknowledged());
         outcomes.add(
                 timedOut
-                        ? Outcome.failed(watchdog.timeoutException(FailurePolicy.statementTimeout(outcome)))
+                        ? Outcome.failed(FailurePolicy.withStatementTimeout(watchdog.timeoutException(null), outcome))
                         : outcome);
         return interrupted;
     }

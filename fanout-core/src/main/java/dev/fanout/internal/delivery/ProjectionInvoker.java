@@ -81,7 +81,7 @@ public final class ProjectionInvoker {
                 var result = apply(events.stream().map(this::delivered).toList(), projection, scope);
                 if (callWatchdog.end() && result.failure() != null) {
                     return result.withCause(
-                            callWatchdog.timeoutException(FailurePolicy.statementTimeout(result.failure())));
+                            FailurePolicy.withStatementTimeout(callWatchdog.timeoutException(null), result.failure()));
                 }
                 return callWatchdog.gaveUp() ? DeliveryResult.failed(callWatchdog.timeoutException(null)) : result;
             } catch (Throwable failure) {

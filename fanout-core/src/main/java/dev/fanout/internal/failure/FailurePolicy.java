@@ -279,7 +279,7 @@ public record FailurePolicy(
      * connection then counts only if a statement was waiting on it.
      */
     public @Nullable String databaseState(Outcome failure) {
-        List<Throwable> chain = failure instanceof Outcome.Failed failed ? Throwables.chain(failed.cause()) : List.of();
+        List<Throwable> chain = failure instanceof Outcome.Failed failed ? causes(failed.cause()) : List.of();
         String state = chain.stream().map(FailurePolicy::sqlState).reduce("", (a, b) -> b.length() == 5 ? b : a);
         state = state.isEmpty() && chain.stream().anyMatch(link -> isOfPool(link.getClass())) ? NO_CONNECTION : state;
         boolean ofDatabase = OF_DATABASE.matcher(state).matches()
@@ -287,18 +287,35 @@ public record FailurePolicy(
         boolean hungElsewhere = chain.stream().anyMatch(HandlerTimeoutException.class::isInstance)
                 && state.startsWith("08")
                 && !state.equals(NO_CONNECTION)
-                && statementTimeout(failure) == null;
+                && !isStatementTimeout(chain);
         return ofDatabase && !hungElsewhere && !isPermanent(failure) ? state : null;
     }
 
-    /** Returns a failure's exception if the driver has given up waiting for the server's answer, or else null. */
-    public static @Nullable Throwable statementTimeout(@Nullable Outcome failure) {
-        return failure instanceof Outcome.Failed failed
-                        && Throwables.chain(failed.cause()).stream()
-                                .dropWhile(link -> !sqlState(link).startsWith("08"))
-                                .anyMatch(SocketTimeoutException.class::isInstance)
-                ? failed.cause()
-                : null;
+    /**
+     * Returns the exception of a call that has timed out and returned an outcome. A statement's timeout in that outcome is
+     * added as suppressed, for {@link #databaseState}. As the cause, it would match the child's lists of exceptions.
+     */
+    public static Throwable withStatementTimeout(Throwable timeout, @Nullable Outcome returned) {
+        if (returned instanceof Outcome.Failed failed && isStatementTimeout(Throwables.chain(failed.cause()))) {
+            timeout.addSuppressed(failed.cause());
+        }
+        return timeout;
+    }
+
+    /** Returns an exception's chain, or that of the statement's timeout that it has suppressed. */
+    private static List<Throwable> causes(Throwable failure) {
+        return Stream.of(failure.getSuppressed())
+                .map(Throwables::chain)
+                .filter(chain -> failure instanceof HandlerTimeoutException && isStatementTimeout(chain))
+                .findFirst()
+                .orElse(Throwables.chain(failure));
+    }
+
+    /** Returns whether the driver has given up waiting for the server's answer. */
+    private static boolean isStatementTimeout(List<Throwable> chain) {
+        return chain.stream()
+                .dropWhile(link -> !sqlState(link).startsWith("08"))
+                .anyMatch(SocketTimeoutException.class::isInstance);
     }
 
     private static boolean isOfPool(@Nullable Class<?> type) {

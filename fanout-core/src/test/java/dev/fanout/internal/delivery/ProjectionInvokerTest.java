@@ -12,6 +12,7 @@ import dev.fanout.internal.await.WaiterRegistry;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.cursor.CursorReporter;
 import dev.fanout.internal.cursor.Records;
+import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.lag.PartitionFailureBuffer;
 import dev.fanout.internal.runtime.TestPlatform;
 import dev.fanout.internal.runtime.WarningThrottle;
@@ -22,6 +23,8 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.internal.CallThread;
 import dev.fanout.spi.internal.DeliveryScope;
+import java.net.SocketTimeoutException;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -127,6 +130,18 @@ class ProjectionInvokerTest {
                                 .isInstanceOf(HandlerTimeoutException.class)
                                 .hasCauseInstanceOf(InterruptedException.class));
         assertThat(hanging).isEmpty();
+    }
+
+    @Test
+    void a_statement_timeout_that_an_interrupted_call_returns_points_to_the_database_but_matches_no_list() {
+        DeliveryResult deliveryResult = call(events(), events -> {
+            platform.pass(TIMEOUT);
+            return List.of(Outcome.failed(new SQLException("I/O error", "08006", new SocketTimeoutException())));
+        });
+        FailurePolicy policy = new FailurePolicy(List.of(), true, List.of(), List.of(SQLException.class), false, false);
+
+        assertThat(policy.isTransient(deliveryResult.failure())).isTrue();
+        assertThat(policy.databaseState(deliveryResult.failure())).isEqualTo("08006");
     }
 
     @Test

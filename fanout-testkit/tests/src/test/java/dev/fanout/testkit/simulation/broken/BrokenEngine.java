@@ -101,7 +101,7 @@ enum BrokenEngine {
     STATEMENT_TIMEOUT_NOT_HELD(
             "other entities pass an event of a joining child whose statement has reached the timeout",
             "dev.fanout.internal.failure.FailurePolicy",
-            "statementTimeout(failure) == null",
+            "!isStatementTimeout(chain)",
             "true",
             Use.APPEND_ORDER),
 
