@@ -8,7 +8,7 @@
 -- so a client that stops reading cannot block a takeover.
 select ${schema}.demand((select true from ${schema}.lease l where l.resource = :resource and l.node = :node and l.token = :token for share),
                         'FO002', 'another owns the lease'),
-       case when :channel::text is not null and p.streams <> ''
-            then pg_catalog.pg_notify(:channel, case when pg_catalog.octet_length(p.streams) < 8000 then p.streams else '' end) end
-  from (select pg_catalog.current_setting('fanout.published_streams', true) as streams) p
+       case when :channel::text is not null and p.numbers <> ''
+            then pg_catalog.pg_notify(:channel, case when pg_catalog.octet_length(p.numbers) < 8000 then p.numbers else '' end) end
+  from (select pg_catalog.current_setting('fanout.published_streams', true) as numbers) p
  where ${schema}.end_publication(:lane, :mark, :missing_lows, :missing_highs, null)
