@@ -30,6 +30,7 @@ class EventStreamsTest {
             Map.entry("count-unrouted.sql", "1: only selects it"),
             Map.entry("find-unrouted-events.sql", "1: the streams that an event went to instead"),
             Map.entry("read-entity-streams.sql", "2: adds the including streams"),
+            Map.entry("read-gained-types.sql", "2: selects it, and tests it with the roots under another alias"),
             Map.entry("expire-history.sql", "5: the caller passes the roots"),
             Map.entry("find-prunable.sql", "1: the caller passes the roots"),
             Map.entry("prune-history.sql", "2: records the route"),
