@@ -244,8 +244,8 @@ public final class Fanout<T> implements AutoCloseable {
      *
      * <p>In rare cases, the timer of a deleted entity reaches a new entity with the same id, and no problem reports that.
      * This happens if the tombstone is pruned while a transaction locks the timer. It can also happen if a lagging handler
-     * schedules the timer from a queue, for another entity, or after reading ahead in its batch. To rule it out, do not
-     * reuse ids.
+     * schedules the timer from a queue, for another entity, for a list of events, or after reading ahead in its batch. To
+     * rule it out, do not reuse ids.
      *
      * @param tx the application's open transaction
      * @param key identifies the timer within the tenant of the append's entity; 1 to 600 characters

@@ -13,6 +13,7 @@ import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.HangListener;
 import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.topology.LazyGenerationProjection;
 import dev.fanout.internal.topology.StrictOrderValidator;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Blocked;
@@ -20,6 +21,7 @@ import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Distances.Failed;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
+import dev.fanout.spi.internal.CallGrouping;
 import dev.fanout.spi.internal.FailureFacts.FailedEvent;
 import dev.fanout.spi.internal.FailureFacts.Failure;
 import dev.fanout.spi.internal.FailureFacts.Kind;
@@ -43,9 +45,11 @@ public final class CursorReporter implements HangListener {
     private final String label;
     private final CursorContext node;
     private final LongSupplier position;
+    private final boolean takesLists;
 
     private HandlerTimes.@Nullable Meter meter;
     private int failures;
+    private boolean namedEvent;
 
     /** Creates a reporter. It measures the calls of {@code timed}, if that is given. */
     public CursorReporter(
@@ -60,14 +64,15 @@ public final class CursorReporter implements HangListener {
         this.label = "child=" + child + " partition=" + partition;
         this.node = node;
         this.position = position;
+        this.takesLists = timed != null && LazyGenerationProjection.projectionOf(timed.spec()) instanceof CallGrouping;
         if (timed != null) {
             ChildSpec<?> spec = timed.spec();
             HandlerTimes.Kind kind =
                     spec.projection() != null ? HandlerTimes.Kind.PLAIN : HandlerTimes.Kind.TRANSACTIONAL;
             kind = timed.serial() ? HandlerTimes.Kind.SERIAL : kind;
+            boolean strictOrder = StrictOrderValidator.optionOf(spec) != null;
             meter = node.handlerTimes()
-                    .meter(new HandlerTimes.Source(
-                            child, kind, partition, spec.concurrency(), StrictOrderValidator.optionOf(spec) != null));
+                    .meter(new HandlerTimes.Source(child, kind, partition, spec.concurrency(), strictOrder, takesLists));
         }
     }
 
@@ -112,9 +117,11 @@ public final class CursorReporter implements HangListener {
         Event event = record == null ? null : record.event();
         FailedEvent described = event == null ? null : describe(event, pause, suspect && !event.erased());
         store(explanation, FailurePolicy.kindOf(failedOutcome), described);
-        if (failures == 1) {
+        // Lists fail before their poison event is known. Their warnings must not displace the one that names it.
+        if (failures == 1 || (takesLists && event != null && !namedEvent)) {
+            namedEvent = event != null;
             warnThrottled(
-                    "failed a delivery",
+                    takesLists && event == null ? "failed a list" : "failed a delivery",
                     "{} position={}{} delivery failed and will be tried again: {}",
                     label,
                     position.getAsLong(),
@@ -133,10 +140,12 @@ public final class CursorReporter implements HangListener {
         warnThrottled(
                 "rolled back a shared transaction",
                 "{} rolled back a transaction of several events to end a lock conflict, and repeats"
-                        + " their calls. Events share no transaction for {} s. If this recurs, declare transactionPerEvent(),"
-                        + " or REQUIRES_NEW on a @FanoutHandler",
+                        + " their calls. Events share no transaction for {} s. If this recurs, {}",
                 label,
-                SharedTransaction.PAUSE.toSeconds());
+                SharedTransaction.PAUSE.toSeconds(),
+                takesLists
+                        ? "set a smaller maxBatch. Below 100 it also limits the transaction, and 1 rules out the conflict"
+                        : "declare transactionPerEvent(), or REQUIRES_NEW on a @FanoutHandler");
         node.listener().conflicted(child, partition);
     }
 

@@ -53,9 +53,9 @@ public final class CallSizePolicy {
         return isShared ? Math.min(events, shared.size()) : events;
     }
 
-    /** Gives a handler of batches one event per call from now on. */
-    public void disableBatches() {
-        maxBatch = 1;
+    /** Gives a handler of batches at most so many events per call from now on. */
+    public void limitBatches(int events) {
+        maxBatch = events;
     }
 
     int bytes() {

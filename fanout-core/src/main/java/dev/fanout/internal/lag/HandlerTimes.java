@@ -28,8 +28,10 @@ public final class HandlerTimes {
      * @param number the partition, or the consumer's number in this process
      * @param concurrency how many calls may run at a time
      * @param strictOrder whether the start would refuse a higher concurrency
+     * @param takesLists whether the handler takes lists, which rules out a higher concurrency too
      */
-    public record Source(String child, Kind kind, int number, int concurrency, boolean strictOrder) {}
+    public record Source(
+            String child, Kind kind, int number, int concurrency, boolean strictOrder, boolean takesLists) {}
 
     /** The kinds of handler, which differ in how they scale. */
     public enum Kind {

@@ -157,6 +157,10 @@ public final class SlowHandlerReporter {
 
     /** Never advises more partitions as the remedy, because a repartition leaves the backlog where it is. */
     private String remedy(Source source, Sample period, Status.Child own, List<Status.Child> partitions) {
+        if (source.takesLists()) {
+            return "Make the handler faster, for example with one bulk write per list and a larger maxBatch. It takes"
+                    + " lists, so it cannot have a concurrency above 1.";
+        }
         if (source.strictOrder()) {
             return "Make the handler faster, or remove strictOrder or joins(true) and raise its concurrency." + ORDER;
         }

@@ -210,7 +210,8 @@ final class NotificationListener implements Runnable {
         if (storeContext.hasTransactionalChild()) {
             LOG.warn(
                     "behind a pooler in transaction mode, {}. Give PostgresStore.Builder.direct(..) a DataSource that bypasses"
-                            + " the pooler, or declare transactionPerEvent(), or REQUIRES_NEW on a @FanoutHandler",
+                            + " the pooler, or declare transactionPerEvent(), or REQUIRES_NEW on a @FanoutHandler"
+                            + " (maxBatch 1 if it takes a list)",
                     DirectConnections.DEADLOCK_RISK);
         }
         if (down) {
