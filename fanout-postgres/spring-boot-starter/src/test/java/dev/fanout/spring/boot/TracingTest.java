@@ -17,6 +17,7 @@ import dev.fanout.Projection;
 import dev.fanout.micrometer.ProcessContext;
 import dev.fanout.micrometer.ProcessConvention;
 import dev.fanout.spring.boot.autoconfigure.FanoutAutoConfiguration;
+import dev.fanout.spring.boot.autoconfigure.FanoutHandlersAutoConfiguration;
 import dev.fanout.spring.boot.autoconfigure.FanoutTracingAutoConfiguration;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -210,6 +211,36 @@ class TracingTest {
                             .map(SpanData::getSpanId)
                             .toList());
         });
+    }
+
+    @FanoutEvent(type = "order.placed", entity = "order", id = "id")
+    record Placed(String id) {}
+
+    static class Totals {
+        @FanoutHandler("totals")
+        void add(List<Placed> orders) {}
+    }
+
+    @Test
+    void aListHandlerLinksToItsAppends() {
+        traced(plain)
+                .withConfiguration(AutoConfigurations.of(FanoutHandlersAutoConfiguration.class))
+                .withUserConfiguration(Totals.class)
+                .run(context -> {
+                    Fanout<Connection> fanout = fanout(context);
+                    fanout.inTransaction(tx -> {
+                        fanout.append(tx, Append.to("order", "1").event("order.placed", new Placed("1")));
+                        return fanout.append(tx, Append.to("order", "2").event("order.placed", new Placed("2")));
+                    });
+
+                    SpanData list = awaitSpans(1, "process orders").get(0);
+                    assertThat(attribute(list, "messaging.batch.message_count")).isEqualTo("2");
+                    assertThat(list.getLinks().stream()
+                                    .map(link -> link.getSpanContext().getSpanId()))
+                            .containsExactlyInAnyOrderElementsOf(awaitSpans(2, "send orders").stream()
+                                    .map(SpanData::getSpanId)
+                                    .toList());
+                });
     }
 
     @Test

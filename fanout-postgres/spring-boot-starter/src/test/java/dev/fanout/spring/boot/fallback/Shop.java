@@ -25,17 +25,17 @@ import org.springframework.orm.jpa.EntityManagerFactoryUtils;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** A Boot application on JDBC or JPA, whose handlers write entries to a journal. */
-final class Shop implements AutoCloseable {
+public final class Shop implements AutoCloseable {
 
-    sealed interface PurchaseEvent {
+    public sealed interface PurchaseEvent {
         String id();
     }
 
     @FanoutEvent(type = "purchase.placed", entity = "purchase", id = "id")
-    record Placed(String id) implements PurchaseEvent {}
+    public record Placed(String id) implements PurchaseEvent {}
 
     @FanoutEvent(type = "purchase.shipped", entity = "purchase", id = "id")
-    record Shipped(String id) implements PurchaseEvent {}
+    public record Shipped(String id) implements PurchaseEvent {}
 
     @Entity(name = "journal_entry")
     static class JournalEntry {
@@ -47,7 +47,7 @@ final class Shop implements AutoCloseable {
     }
 
     /** Writes in the current transaction. With JPA, the write waits for a flush. No write is idempotent. */
-    static class Journal {
+    public static class Journal {
         private final JdbcTemplate jdbc;
         private final EntityManagerFactory jpa;
 
@@ -56,7 +56,7 @@ final class Shop implements AutoCloseable {
             this.jpa = jpa.getIfAvailable();
         }
 
-        void write(String purchase, String note) {
+        public void write(String purchase, String note) {
             if (jpa == null) {
                 jdbc.update("insert into journal_entry values (?, ?, ?)", UUID.randomUUID(), purchase, note);
                 return;
@@ -75,7 +75,7 @@ final class Shop implements AutoCloseable {
 
     private final ConfigurableApplicationContext context;
 
-    Shop(DataSource dataSource, boolean jpa, Class<?> handlers, String... properties) {
+    public Shop(DataSource dataSource, boolean jpa, Class<?> handlers, String... properties) {
         context = new SpringApplicationBuilder(Root.class, Journal.class, handlers)
                 .web(WebApplicationType.NONE)
                 .registerShutdownHook(false)
@@ -101,7 +101,7 @@ final class Shop implements AutoCloseable {
                 .collect(Collectors.joining(","));
     }
 
-    static void reset(TestDatabase database) {
+    public static void reset(TestDatabase database) {
         database.reset();
         database.execute("drop table if exists journal_entry");
         database.execute("create table journal_entry (id uuid, purchase text, note text not null, no serial)");
@@ -112,12 +112,12 @@ final class Shop implements AutoCloseable {
         return database.column("select note from journal_entry where purchase = ? order by no", purchase);
     }
 
-    void publish(Object... events) {
+    public void publish(Object... events) {
         context.getBean(TransactionTemplate.class)
                 .executeWithoutResult(status -> List.of(events).forEach(context::publishEvent));
     }
 
-    Fanout<?> fanout() {
+    public Fanout<?> fanout() {
         return context.getBean(Fanout.class);
     }
 

@@ -23,6 +23,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
@@ -244,6 +245,29 @@ class AnotherManagerTest {
         public void on(Placed order) {}
     }
 
+    static class TakesList {
+        @FanoutHandler("report")
+        @Transactional("other")
+        public void on(List<Placed> orders) {}
+    }
+
+    @FanoutEvent(type = "order.paid", entity = "order", id = "id")
+    record Paid(int id) {}
+
+    static class BesideList extends ByName {
+        @FanoutHandler("report")
+        @Transactional("own")
+        public void paid(List<Paid> orders) {}
+    }
+
+    static class ListNamesSecond extends Writer {
+        @FanoutHandler("report")
+        @Transactional("second")
+        public void on(List<Placed> orders) {
+            orders.forEach(order -> write(main, order));
+        }
+    }
+
     @BeforeEach
     void createTable(TestDatabase database) {
         this.database = database;
@@ -311,6 +335,24 @@ class AnotherManagerTest {
                 .run(context -> assertThat(context)
                         .getFailure()
                         .hasStackTraceContaining("does not store the handler's position"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {TakesList.class, BesideList.class})
+    void aListHandlerWithAnotherManagerIsRefused(Class<?> handler) {
+        runner(LateManagers.class, "own", handler)
+                .withInitializer(context -> context.addBeanFactoryPostProcessor(
+                        beans -> beans.getBeanDefinition("other").setLazyInit(true)))
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasStackTraceContaining("takes a list, but its @Transactional selects another transaction"));
+    }
+
+    @Test
+    void aListHandlerMayNameASecondManagerOfFanoutsDataSource() {
+        deliver(runner(Managers.class, "own", ListNamesSecond.class));
+
+        assertThat(transactions()).isLessThan(40);
     }
 
     private long transactions() {

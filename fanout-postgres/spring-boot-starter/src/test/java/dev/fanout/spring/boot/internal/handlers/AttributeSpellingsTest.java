@@ -96,6 +96,11 @@ class AttributeSpellingsTest {
         void on(Placed event) {}
     }
 
+    static class Totals {
+        @FanoutHandler(value = "totals", maxBatch = "${maxBatch:}")
+        void on(List<Placed> events) {}
+    }
+
     static Stream<Method> parsedAttributes() {
         return Stream.of(
                         FanoutConsumer.class,
@@ -121,7 +126,7 @@ class AttributeSpellingsTest {
                 assertThat(output.getAll()).containsOnlyOnce(named + ": 120000 has no unit");
                 assertThatThrownBy(() -> declare(attribute, "2 minutes")).hasMessageContaining(named);
             }
-            case "concurrency", "inFlight", "maxAttempts" -> {
+            case "concurrency", "inFlight", "maxAttempts", "maxBatch" -> {
                 assertAlike(attribute, "16", "16 ", "+16");
                 assertThatThrownBy(() -> declare(attribute, "0x10")).hasMessageContaining(named);
             }
@@ -173,9 +178,14 @@ class AttributeSpellingsTest {
                     bean(View.class, environment), View.class.getAnnotation(FanoutProjection.class));
             return settings(new RateDefinitions(properties, List.of()).projection(view.bean(), view.child()));
         }
-        return settings(HandlerDefinition.all(List.of(bean(Mail.class, environment)), new DefaultResourceLoader())
-                .get(0)
-                .child());
+        return List.of(
+                settings(handler(Mail.class, environment).child()),
+                handler(Totals.class, environment).methods().get(0).maxBatch());
+    }
+
+    private static HandlerDefinition handler(Class<?> type, MockEnvironment environment) {
+        return HandlerDefinition.all(List.of(bean(type, environment)), new DefaultResourceLoader())
+                .get(0);
     }
 
     private static List<Object> settings(ChildSpec<?> child) {
