@@ -72,7 +72,8 @@ public final class CursorReporter implements HangListener {
             kind = timed.serial() ? HandlerTimes.Kind.SERIAL : kind;
             boolean strictOrder = StrictOrderValidator.optionOf(spec) != null;
             meter = node.handlerTimes()
-                    .meter(new HandlerTimes.Source(child, kind, partition, spec.concurrency(), strictOrder, takesLists));
+                    .meter(new HandlerTimes.Source(
+                            child, kind, partition, spec.concurrency(), strictOrder, takesLists));
         }
     }
 

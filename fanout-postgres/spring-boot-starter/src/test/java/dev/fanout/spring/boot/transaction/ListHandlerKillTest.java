@@ -67,7 +67,9 @@ class ListHandlerKillTest {
             long kinds = events.stream().map(Event::replayed).distinct().count();
             for (int i = 0; i < events.size(); i++) {
                 PurchaseEvent purchase = purchases.get(i);
-                journal.write(purchase.id(), kinds > 1 ? "mixed" : note(purchase, events.get(i).version()));
+                journal.write(
+                        purchase.id(),
+                        kinds > 1 ? "mixed" : note(purchase, events.get(i).version()));
             }
             if (events.stream().anyMatch(event -> event.entity().id().equals(POISONED) && event.version() == 3)
                     && !jdbc.queryForList("select from bug").isEmpty()) {

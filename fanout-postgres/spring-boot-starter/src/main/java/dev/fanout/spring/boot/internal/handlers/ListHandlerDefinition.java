@@ -23,7 +23,9 @@ final class ListHandlerDefinition extends HandlerDefinition implements CallGroup
     /** Runs first, because the checks of fallbacks would advise adding one to the list's method. */
     private static List<FanoutHandlerMethod> withoutAttemptLimit(List<FanoutHandlerMethod> methods) {
         for (FanoutHandlerMethod method : methods) {
-            if (!method.bean().text("maxAttempts", method.annotation().maxAttempts()).isEmpty()
+            if (!method.bean()
+                            .text("maxAttempts", method.annotation().maxAttempts())
+                            .isEmpty()
                     || !method.annotation().fallback().isEmpty()) {
                 throw refused(
                         method,
@@ -88,7 +90,8 @@ final class ListHandlerDefinition extends HandlerDefinition implements CallGroup
     /** Lowering {@code maxBatch} is the remedy for lock conflicts, so it must shorten the transactions too. */
     @Override
     public int eventsPerTransaction() {
-        int longest = methods().stream().mapToInt(FanoutHandlerMethod::maxBatch).max().orElseThrow();
+        int longest =
+                methods().stream().mapToInt(FanoutHandlerMethod::maxBatch).max().orElseThrow();
         return longest < FanoutHandlerMethod.DEFAULT_MAX_BATCH ? longest : Integer.MAX_VALUE;
     }
 
@@ -109,7 +112,8 @@ final class ListHandlerDefinition extends HandlerDefinition implements CallGroup
 
     private List<Outcome> handleAll(List<Event> events, @Nullable Connection tx) throws Exception {
         Target first = target(events.get(0));
-        first.method().handleAll(first.instance(), events, event -> target(event).method(), tx);
+        first.method()
+                .handleAll(first.instance(), events, event -> target(event).method(), tx);
         if (tx instanceof Flushable buffered) {
             buffered.flush();
         }

@@ -187,8 +187,8 @@ class ListDeclarationTest {
 
         runner(pool, Carts.class)
                 .withUserConfiguration(CartEvents.class)
-                .run(context -> assertThat(deliver(context, List.of(cart)).calls)
-                        .isEqualTo(List.of(List.of("tea", "milk"))));
+                .run(context ->
+                        assertThat(deliver(context, List.of(cart)).calls).isEqualTo(List.of(List.of("tea", "milk"))));
     }
 
     @ParameterizedTest

@@ -174,7 +174,8 @@ class ListHandlerFailuresTest {
         runner(pool, Plain.class).run(context -> {
             Fanout<Connection> fanout = engine(context);
             List<Append> appends = new ArrayList<>();
-            placed(7, 7).forEach(order -> appends.add(Append.to("order", order.id()).event("order.placed", order)));
+            placed(7, 7)
+                    .forEach(order -> appends.add(Append.to("order", order.id()).event("order.placed", order)));
             appends.add(3, Append.to("order", "broken").eventJson("order.placed", "{\"no\": \"many\"}"));
             fanout.inTransaction(tx -> fanout.append(tx, appends));
 
@@ -205,7 +206,10 @@ class ListHandlerFailuresTest {
             publish(context, events);
             List<List<?>> calls = context.getBean(Bookings.class).calls;
             await().atMost(TIMEOUT)
-                    .until(() -> calls.stream().filter(List.of(events.get(20))::equals).count() >= 2);
+                    .until(() -> calls.stream()
+                                    .filter(List.of(events.get(20))::equals)
+                                    .count()
+                            >= 2);
             assertThat(database.column(BOOKED)).isEqualTo(numbers(20));
 
             POISON.clear();

@@ -197,8 +197,8 @@ class ListHandlerTest {
     @Test
     void an_event_does_not_wait_for_a_list_to_fill() {
         runner(pool, Totals.class)
-                .run(context -> assertThat(deliver(context, placed(1, 1)).sizes())
-                        .containsExactly(1));
+                .run(context ->
+                        assertThat(deliver(context, placed(1, 1)).sizes()).containsExactly(1));
     }
 
     @ParameterizedTest
@@ -232,8 +232,8 @@ class ListHandlerTest {
 
     @Test
     void a_list_ends_at_an_event_of_another_method() {
-        List<OrderEvent> events = List.of(
-                new Placed("a", 0), new Placed("b", 1), new Paid("a", 2), new Paid("b", 3), new Placed("c", 4));
+        List<OrderEvent> events =
+                List.of(new Placed("a", 0), new Placed("b", 1), new Paid("a", 2), new Paid("b", 3), new Placed("c", 4));
 
         runner(pool, Mixed.class).run(context -> {
             assertThat(deliver(context, events).sizes()).containsExactly(2, 1, 1, 1);
