@@ -83,6 +83,8 @@
         <bench.sinks.partitions/>
         <bench.sinks.seconds/>
         <bench.startup.rounds/>
+        <bench.transactions/>
+        <bench.transactions.options/>
       </properties>
       <build>
         <plugins>
@@ -129,6 +131,8 @@
                 <argument>-Dbench.sinks.seconds=${bench.sinks.seconds}</argument>
                 <argument>-Dbench.startup.applications=${bench.startup.applications}</argument>
                 <argument>-Dbench.startup.rounds=${bench.startup.rounds}</argument>
+                <argument>-Dbench.transactions=${bench.transactions}</argument>
+                <argument>-Dbench.transactions.options=${bench.transactions.options}</argument>
                 <argument>-classpath</argument>
                 <classpath/>
                 <argument>dev.fanout.benchmarks.Benchmarks</argument>

@@ -77,6 +77,20 @@ final class InsertApplication implements InsertWorkload.Source, AutoCloseable {
         }
     }
 
+    static class Lists {
+        private final InsertWorkload workload;
+
+        Lists(InsertWorkload workload) {
+            this.workload = workload;
+        }
+
+        @FanoutHandler("insert")
+        @Transactional
+        void add(List<Ordered> events) {
+            workload.insertAll(events);
+        }
+    }
+
     static class Modulith {
         private final InsertWorkload workload;
 
@@ -92,6 +106,7 @@ final class InsertApplication implements InsertWorkload.Source, AutoCloseable {
 
     private final InsertWorkload workload;
     private final boolean modulith;
+    private final boolean lists;
     private final ConfigurableApplicationContext context;
     private final TransactionTemplate transactions;
 
@@ -99,6 +114,7 @@ final class InsertApplication implements InsertWorkload.Source, AutoCloseable {
     InsertApplication(Class<?> handler, InsertWorkload workload, String... properties) {
         this.workload = workload;
         this.modulith = handler == Modulith.class;
+        this.lists = handler == Lists.class;
         this.context = new SpringApplicationBuilder(
                         modulith ? ModulithContender.Application.class : AnnotationContender.Application.class)
                 .bannerMode(Banner.Mode.OFF)
@@ -114,6 +130,11 @@ final class InsertApplication implements InsertWorkload.Source, AutoCloseable {
                 })
                 .run();
         this.transactions = context.getBean(TransactionTemplate.class);
+    }
+
+    @Override
+    public boolean insertsLists() {
+        return lists;
     }
 
     /** Stores the backlog in one transaction, so that the handler gets all of it at once. */

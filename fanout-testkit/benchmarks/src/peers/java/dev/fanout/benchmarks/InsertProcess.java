@@ -34,17 +34,17 @@ final class InsertProcess implements AutoCloseable {
     private final PrintStream requests;
     private final BufferedReader answers;
 
-    InsertProcess(String classPath, Duration window) {
+    InsertProcess(String classPath, Duration window, String... options) {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+                "-Dlogging.level.root=warn",
+                // A flight recording would announce itself on the standard output, which carries the answers.
+                "-Xlog:jfr+startup=off"));
+        command.addAll(List.of(options));
+        command.addAll(List.of("-cp", classPath, InsertProcess.class.getName(), window.toString()));
         try {
-            process = new ProcessBuilder(
-                            Path.of(System.getProperty("java.home"), "bin", "java")
-                                    .toString(),
-                            "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
-                            "-Dlogging.level.root=warn",
-                            "-cp",
-                            classPath,
-                            InsertProcess.class.getName(),
-                            window.toString())
+            process = new ProcessBuilder(command)
                     .redirectError(ProcessBuilder.Redirect.INHERIT)
                     .start();
         } catch (IOException e) {
@@ -52,6 +52,12 @@ final class InsertProcess implements AutoCloseable {
         }
         requests = new PrintStream(process.getOutputStream(), true, StandardCharsets.UTF_8);
         answers = process.inputReader(StandardCharsets.UTF_8);
+    }
+
+    /** Returns the JVM options in {@code bench.transactions.options}, which are for the process with fanout's handler. */
+    static String[] options() {
+        String options = System.getProperty("bench.transactions.options", "").strip();
+        return options.isEmpty() ? new String[0] : options.split(" +", -1);
     }
 
     /** Returns the class path of the group {@code startup}'s application for Modulith, with the benchmark's classes. */

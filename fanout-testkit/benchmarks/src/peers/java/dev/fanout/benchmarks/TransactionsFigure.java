@@ -12,11 +12,15 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.DoubleSupplier;
 
-/** Compares transactional handlers with hand-written code, Spring Modulith and another build, on a local and a remote database. */
+/**
+ * Compares transactional handlers with hand-written code, Spring Modulith and another build, on a local and a remote database.
+ * The property {@code bench.transactions} selects parts, with commas between their names.
+ */
 final class TransactionsFigure implements Figure {
 
-    private static final String LOCAL = "transactions.local.";
-    private static final String REMOTE = "transactions.remote.";
+    static final String LOCAL = "transactions.local.";
+    static final String REMOTE = "transactions.remote.";
+    private static final List<String> PARTS = List.of("single", "lists");
     private static final String FIRST = "transactions.first.";
     private static final int WARM_UP_BACKLOGS = 20;
     private static final int WARM_UP_BACKLOG = 5_000;
@@ -31,10 +35,25 @@ final class TransactionsFigure implements Figure {
 
     @Override
     public void measure(Bench bench) {
+        String property = System.getProperty("bench.transactions", "");
+        List<String> selected = property.isBlank() ? PARTS : List.of(property.split(",", -1));
+        if (!PARTS.containsAll(selected)) {
+            throw new IllegalArgumentException(
+                    "bench.transactions=" + property + " names an unknown part: use some of " + PARTS);
+        }
+        if (selected.contains("single")) {
+            bench.attempt("transactions single", () -> singleEvents(bench));
+        }
+        if (selected.contains("lists")) {
+            bench.attempt("transactions lists", () -> ListComparison.measure(bench));
+        }
+    }
+
+    private static void singleEvents(Bench bench) {
         String applications = System.getProperty("bench.startup.applications", "");
         Duration window = bench.form().measured();
         // Without a baseline, the ratios to it show the noise.
-        try (InsertProcess fanout = new InsertProcess(InsertProcess.classPath(""), window);
+        try (InsertProcess fanout = new InsertProcess(InsertProcess.classPath(""), window, InsertProcess.options());
                 InsertProcess baseline =
                         new InsertProcess(InsertProcess.classPath(System.getProperty("bench.baseline", "")), window);
                 InsertProcess modulith1 = new InsertProcess(InsertProcess.classPath(""), window);
@@ -126,8 +145,8 @@ final class TransactionsFigure implements Figure {
         return bench.form().measured().dividedBy(4);
     }
 
-    private static void compare(Bench bench, String prefix, String unit, Map<String, DoubleSupplier> ways)
-            throws SQLException {
+    /** Alternates the ways, and reports their medians and the median ratios of {@code fanout} to the others. */
+    static void compare(Bench bench, String prefix, String unit, Map<String, DoubleSupplier> ways) throws SQLException {
         List<String> names = List.copyOf(ways.keySet());
         Rounds.Measurement<String> measurement =
                 name -> Objects.requireNonNull(ways.get(name)).getAsDouble();
