@@ -78,6 +78,8 @@ final class Application implements AutoCloseable {
 
     final LimitedAttempts limited;
 
+    final ListHandlers lists;
+
     /** Whether the rollup was rebuilt after a history window may have removed events. */
     boolean totalsAreIncomplete;
 
@@ -96,7 +98,9 @@ final class Application implements AutoCloseable {
             Duration relayLinger,
             boolean byTenant,
             HistoryPolicy history,
-            LimitedAttempts limited) {
+            LimitedAttempts limited,
+            ListHandlers lists) {
+        this.lists = lists;
         this.limited = limited;
         this.history = history;
         this.dataSource = dataSource;
@@ -111,6 +115,7 @@ final class Application implements AutoCloseable {
         stores.put("latest", DerivedStore.selfGated(entity -> true));
         stores.put("audit-trail", DerivedStore.of(ofType("customer")));
         stores.put(LimitedAttempts.CHILD, limited.store());
+        stores.put(ListHandlers.PLAIN, DerivedStore.of(entity -> true));
         for (String tenant : Primary.TENANTS) {
             for (String type : List.of("order", "customer", "invoice")) {
                 instances.put(
@@ -176,6 +181,7 @@ final class Application implements AutoCloseable {
                                 .transactionPerEvent()
                                 .timeout(Duration.ofSeconds(90)))
                 .child(LimitedAttempts.CHILD, c -> limited.declare(c.of(STREAM)))
+                .child(ListHandlers.PLAIN, c -> c.of(STREAM).projection(lists.plain(stores.get(ListHandlers.PLAIN))))
                 .child(FORWARDER, c -> c.of(STREAM).filter(Filter.type("customer.*")).stream(CHILD_STREAM))
                 .child("audit-trail", c -> c.of(CHILD_STREAM).projection(stores.get("audit-trail")))
                 .child(
@@ -188,7 +194,7 @@ final class Application implements AutoCloseable {
             addUpcasters(builder, "order");
             addUpcasters(builder, "customer");
         }
-        joins.declare(builder, dataSource, partitions, release);
+        joins.declare(builder, dataSource, partitions, release, lists);
         DocumentStream documents = catalog.declare(builder);
         Fanout<Connection> node = builder.build();
         nodes.add(node);

@@ -22,9 +22,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 
 /**
- * Three children that join entities, on a stream that is partitioned by tenant. The one with a strict order fails some
- * events twice, live and again in a replay. Another meets a missing table at some events, and the third declares its join. The second release adds a
- * fourth child from the history of a stream that includes theirs. Each later release gives it a type without events, which
+ * Four children that join entities, on a stream that is partitioned by tenant. Two have a strict order and fail some
+ * events twice, live and again in a replay; one of them takes lists. Another meets a missing table at some events, and the fourth
+ * declares its join. The second release adds a
+ * fifth child from the history of a stream that includes theirs. Each later release gives it a type without events, which
  * must not be reported.
  */
 final class Joins {
@@ -35,12 +36,13 @@ final class Joins {
 
     static final String TYPED = "typed";
     static final List<String> WITH_GENERATIONS = List.of(JOINED, STRICT);
-    static final List<String> CHILDREN = List.of(JOINED, STRICT, TYPED);
+    static final List<String> CHILDREN = List.of(JOINED, STRICT, TYPED, ListHandlers.TRANSACTIONAL);
 
     private final List<Sales> tenants = List.of(new Sales("cato"), new Sales("dune"));
     private final Map<String, Integer> attempts = new ConcurrentHashMap<>();
 
-    void declare(FanoutBuilder<Connection> builder, DataSource dataSource, int partitions, int release) {
+    void declare(
+            FanoutBuilder<Connection> builder, DataSource dataSource, int partitions, int release, ListHandlers lists) {
         builder.stream(
                 Sales.STREAM, s -> Sales.entities(s).partitions(partitions).partitioner(StreamSpec.Partitioner.TENANT));
         builder.child(
@@ -49,11 +51,18 @@ final class Joins {
         builder.child(
                 STRICT,
                 c -> c.of(Sales.STREAM)
-                        .transactional(new RevenueTable(dataSource, STRICT, this::failSome))
+                        .transactional(new RevenueTable(dataSource, STRICT, event -> failSome(STRICT, event)))
                         .strictOrder());
         builder.child(
                 TYPED,
                 c -> withHandlers(c.of(Sales.STREAM).joins(true), new RevenueTable(dataSource, TYPED, event -> {})));
+        RevenueTable listed = new RevenueTable(
+                dataSource, ListHandlers.TRANSACTIONAL, event -> failSome(ListHandlers.TRANSACTIONAL, event));
+        builder.child(
+                ListHandlers.TRANSACTIONAL,
+                c -> c.of(Sales.STREAM)
+                        .transactional(lists.transactional(listed))
+                        .strictOrder());
         if (release > 1) {
             builder.stream("all-sales", s -> s.including(Sales.STREAM));
             builder.child(
@@ -88,9 +97,9 @@ final class Joins {
         }
     }
 
-    private void failSome(Event event) {
+    private void failSome(String child, Event event) {
         if (event.payload().as(Sales.Change.class).ordinal() % 9 == 3
-                && attempts.merge(event.id() + "/" + event.replayed(), 1, Integer::sum) <= 2) {
+                && attempts.merge(event.id() + "/" + child + "/" + event.replayed(), 1, Integer::sum) <= 2) {
             throw new IllegalStateException("the first two attempts fail");
         }
     }
@@ -109,7 +118,7 @@ final class Joins {
                             "select count(*) from fanout.event e join fanout.entity t on t.no = e.entity_no where t.tenant = ?",
                             sales.tenant())
                     < sales.events();
-            for (String child : List.of(JOINED, STRICT, TYPED, ADDED)) {
+            for (String child : List.of(JOINED, STRICT, TYPED, ListHandlers.TRANSACTIONAL, ADDED)) {
                 boolean incomplete = pruned && fanout.rebuilds().latest(child).isPresent();
                 if (!incomplete && !Oracle.needsRebuild(fanout.status(), child)) {
                     assertThat(RevenueTable.rows(database, child, sales.tenant()))

@@ -23,6 +23,7 @@ import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -95,7 +96,8 @@ final class Scenario implements AutoCloseable {
                 Duration.ofMillis(seed % 2 == 0 ? 0 : 50),
                 random.nextInt(4) == 0,
                 POLICIES.get(Math.floorMod(seed, POLICIES.size())),
-                LimitedAttempts.drawn(seed));
+                LimitedAttempts.drawn(seed),
+                ListHandlers.drawn(seed));
         this.oracle = new Oracle(application, primary);
     }
 
@@ -103,6 +105,7 @@ final class Scenario implements AutoCloseable {
         trace.add("history " + application.history);
         trace.add(
                 "maxAttempts " + application.limited.maxAttempts() + ", fallback " + application.limited.hasFallback());
+        trace.add("maxBatch " + application.lists.maxBatch);
         Catalog.createTables(database);
         RevenueTable.create(database);
         application.startRelease();
@@ -118,6 +121,7 @@ final class Scenario implements AutoCloseable {
             write();
             trace.add(operation + " " + perform(operation));
             performOnJoins(operation);
+            performOnLists(operation);
             assertNoFalseAlarm();
         }
         trace.add("comparing");
@@ -131,6 +135,7 @@ final class Scenario implements AutoCloseable {
             Rates.assertKept(fanout(), application.renamedChild());
         }
         application.catalog.assertCopied(database);
+        application.lists.assertWellFormed();
         trace.add("auditing");
         long pass = fanout().audits().run(Application.AUDITED);
         await("audit")
@@ -159,6 +164,12 @@ final class Scenario implements AutoCloseable {
 
     private <E> E pick(List<E> choices) {
         return choices.get(random.nextInt(choices.size()));
+    }
+
+    /** Leaves out the plain list handler, which {@link #performOnLists} covers. */
+    private String pickChild(Collection<String> names) {
+        return pick(
+                names.stream().filter(name -> !name.equals(ListHandlers.PLAIN)).toList());
     }
 
     private static ConditionFactory await(String alias) {
@@ -192,18 +203,15 @@ final class Scenario implements AutoCloseable {
                 repartition(
                         pick(List.of(Application.STREAM, Application.STREAM, Application.CHILD_STREAM, Catalog.STREAM)),
                         1 + random.nextInt(4));
-            case REBUILD_IN_PLACE -> rebuild(pick(projections()), Rebuilds.Option.INCOMPLETE);
+            case REBUILD_IN_PLACE -> rebuild(pickChild(projections()), Rebuilds.Option.INCOMPLETE);
             case REBUILD_BESIDE ->
-                rebuild(
-                        pick(List.copyOf(application.stores.keySet())),
-                        Rebuilds.Option.BESIDE,
-                        Rebuilds.Option.INCOMPLETE);
-            case PAUSE -> pause(pick(children()));
+                rebuild(pickChild(application.stores.keySet()), Rebuilds.Option.BESIDE, Rebuilds.Option.INCOMPLETE);
+            case PAUSE -> pause(pickChild(children()));
             case RESUME -> run(this::resumeAll);
             case POISON -> poison();
             case OUTAGE -> startOutage(Duration.ofMillis(500 + random.nextInt(1_500)));
             case REQUEUE -> run(this::requeueAll);
-            case DISCARD_EVENT -> discardEvent(pick(List.copyOf(application.stores.keySet())), pick(Primary.ENTITIES));
+            case DISCARD_EVENT -> discardEvent(pickChild(application.stores.keySet()), pick(Primary.ENTITIES));
             case EXPIRE_LOG -> run(this::expireLog);
             case PRUNE_HISTORY -> fanout().rebuilds().pruneHistory(Duration.ofDays(1), true);
             case ATTACH -> attach(random.nextInt(4) != 0);
@@ -224,6 +232,17 @@ final class Scenario implements AutoCloseable {
         };
         if (!result.isEmpty()) {
             trace.add(operation + " " + result);
+        }
+    }
+
+    /** Repeats an operation on both list handlers. A pause leaves them a backlog, so that their lists fill. */
+    private void performOnLists(Operation operation) {
+        for (String child : List.of(ListHandlers.PLAIN, ListHandlers.TRANSACTIONAL)) {
+            if (operation == Operation.REBUILD_IN_PLACE) {
+                trace.add(operation + " " + rebuild(child, Rebuilds.Option.INCOMPLETE));
+            } else if (operation == Operation.PAUSE) {
+                trace.add(operation + " " + pause(child));
+            }
         }
     }
 
