@@ -155,6 +155,15 @@ final class CallModel {
         }
     }
 
+    /** Records that the engine cannot tell which of a call's events have succeeded, and so repeats them. */
+    @SuppressWarnings("ReferenceEquality") // two calls can start at the same virtual time
+    void failedAsWhole(Call call) {
+        finished.values().stream()
+                .flatMap(List::stream)
+                .filter(work -> work.call() == call)
+                .forEach(repeated::add);
+    }
+
     /** Checks the end of a call, whether the engine has interrupted it or not. */
     void ended(Call call, boolean interrupted) {
         Duration took = Duration.ofNanos(now.getAsLong() - call.begun());

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Kills each process that handles one event, beside a slow and innocent handler. Only that event may be parked, within five
@@ -42,6 +43,7 @@ final class CrashPhase {
 
     private final Random random;
     private final ViolationReporter violations;
+    private final @Nullable ListCalls lists;
     private final CoroutineScheduler scheduler;
     private final CoroutineProcess world;
     private final MemoryDatabase database;
@@ -56,12 +58,18 @@ final class CrashPhase {
     private int otherCrashes;
 
     CrashPhase(long seed, ViolationReporter violations) {
+        this(seed, violations, null);
+    }
+
+    CrashPhase(long seed, ViolationReporter violations, @Nullable ListCalls lists) {
+        this.lists = lists;
         this.random = new Random((seed + 1) * 0x94d049bb133111ebL);
         this.violations = violations;
         this.scheduler = new CoroutineScheduler(random);
         this.world = scheduler.newProcess();
         this.database = MemoryDatabase.create(SteppingClock.over(scheduler::now, Instant.EPOCH));
-        this.kind = Math.floorMod(seed, 5);
+        // A list handler has one thread, and its events share a transaction.
+        this.kind = lists == null ? Math.floorMod(seed, 5) : 2 * random.nextInt(2);
         this.partitions = 1 + random.nextInt(3);
         this.takesBatches = random.nextBoolean();
         this.culprit = "e" + random.nextInt(EVENTS);
@@ -152,13 +160,11 @@ final class CrashPhase {
     }
 
     private SlowHandler handler(Replica replica, String child) {
-        return SlowHandler.of(
-                (generation, events, tx) -> {
-                    events.forEach(event -> handle(replica, child, event));
-                    return Collections.nCopies(events.size(), Outcome.applied());
-                },
-                0,
-                takesBatches);
+        SlowHandler.Body body = (generation, events, tx) -> {
+            events.forEach(event -> handle(replica, child, event));
+            return Collections.nCopies(events.size(), Outcome.applied());
+        };
+        return lists == null ? SlowHandler.of(body, 0, takesBatches) : new ListHandler(body, lists, violations);
     }
 
     private void handle(Replica replica, String child, Event event) {

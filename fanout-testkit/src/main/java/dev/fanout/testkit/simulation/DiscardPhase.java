@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Gives up one event that keeps failing, while it is retried, parked or pauses its partition, and while its owner may die. Another
@@ -42,6 +43,7 @@ final class DiscardPhase {
 
     private final Random random;
     private final ViolationReporter violations;
+    private final @Nullable ListCalls lists;
     private final CoroutineScheduler scheduler;
     private final CoroutineProcess world;
     private final MemoryDatabase database;
@@ -58,12 +60,18 @@ final class DiscardPhase {
     private int failures;
 
     DiscardPhase(long seed, ViolationReporter violations) {
+        this(seed, violations, null);
+    }
+
+    DiscardPhase(long seed, ViolationReporter violations, @Nullable ListCalls lists) {
+        this.lists = lists;
         this.random = new Random((seed + 1) * 0x94d049bb133111ebL);
         this.violations = violations;
         this.scheduler = new CoroutineScheduler(random);
         this.world = scheduler.newProcess();
         this.database = MemoryDatabase.create(SteppingClock.over(scheduler::now, Instant.EPOCH));
-        this.kind = random.nextInt(6);
+        // A list handler has one thread, and its events share a transaction.
+        this.kind = lists == null ? random.nextInt(6) : List.of(0, 2, 5).get(random.nextInt(3));
         this.takesBatches = random.nextBoolean();
         this.rebuilds = seed % 3 == 0;
         // A latest-only child never calls an older event.
@@ -183,7 +191,9 @@ final class DiscardPhase {
     }
 
     private Fanout<MemoryTransaction> engine(CoroutineProcess process, MemoryStore store) {
-        SlowHandler handler = SlowHandler.of((generation, events, tx) -> handle(process, events), 0, takesBatches);
+        SlowHandler.Body body = (generation, events, tx) -> handle(process, events);
+        SlowHandler handler =
+                lists == null ? SlowHandler.of(body, 0, takesBatches) : new ListHandler(body, lists, violations);
         return Fanout.builder(store).codec(new IntegerCodec()).stream(
                         Child.ASSETS, stream -> stream.entities("asset").partitions(1))
                 .child(CHILD, child -> declare(child.of(Child.ASSETS), handler))

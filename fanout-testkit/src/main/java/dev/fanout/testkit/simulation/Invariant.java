@@ -89,7 +89,13 @@ public enum Invariant {
      * @since 0.9.0
      */
     APPEND_ORDER(
-            "a child with one call at a time receives a tenant's events in append order, and passes only those that fail");
+            "a child with one call at a time receives a tenant's events in append order, and passes only those that fail"),
+    /**
+     * A list keeps its handler's bounds, never mixes replays and new events, and its failure blames no event.
+     *
+     * @since 0.12.0
+     */
+    LISTS("a list keeps its handler's bounds, never mixes replays and new events, and its failure blames no event");
 
     private final String sentence;
 

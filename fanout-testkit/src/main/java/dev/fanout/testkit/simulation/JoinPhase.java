@@ -10,6 +10,7 @@ import dev.fanout.Filter;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.TransactionalProjection;
+import dev.fanout.spi.internal.CallGrouping;
 import dev.fanout.spi.internal.ProblemKind;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryStore;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Values orders at their product's price of the moment, in a transactional child. The products belong to the default tenant, and the
@@ -59,6 +61,7 @@ final class JoinPhase {
 
     private final Random random;
     private final ViolationReporter violations;
+    private final @Nullable ListCalls lists;
     private final CoroutineScheduler scheduler;
     private final CoroutineProcess world;
     private final MemoryDatabase database;
@@ -84,13 +87,18 @@ final class JoinPhase {
     private Outcome failure = Outcome.applied();
 
     JoinPhase(long seed, ViolationReporter violations) {
+        this(seed, violations, null);
+    }
+
+    JoinPhase(long seed, ViolationReporter violations, @Nullable ListCalls lists) {
+        this.lists = lists;
         this.random = new Random((seed + 1) * 0xbf58476d1ce4e5b9L);
         this.violations = violations;
         this.scheduler = new CoroutineScheduler(random);
         this.world = scheduler.newProcess();
         this.database = MemoryDatabase.create(SteppingClock.over(scheduler::now, Instant.EPOCH));
         this.hasOtherFailures = random.nextBoolean();
-        this.isPerEvent = random.nextInt(3) == 0;
+        this.isPerEvent = random.nextInt(3) == 0 && lists == null;
         this.filterSuggestsOneType = random.nextInt(3) == 0;
         this.declaresJoin = random.nextInt(4) == 0;
         this.tenants = TENANTS.get(random.nextInt(TENANTS.size()));
@@ -206,9 +214,10 @@ final class JoinPhase {
 
     private Fanout<MemoryTransaction> engine(MemoryStore store, CoroutineProcess process) {
         Settings settings = statementNanos > 0 ? Settings.defaults().slabRecords(SMALL_BATCH) : Settings.defaults();
+        Values values = lists == null ? new Values(process) : new ValuesFromLists(process, lists);
         return Fanout.builder(store).codec(new IntegerCodec()).settings(settings).stream(
                         "sales", stream -> stream.entities("product", "order"))
-                .child(CHILD, child -> withOptions(child.of("sales").transactional(new Values(process))))
+                .child(CHILD, child -> withOptions(child.of("sales").transactional(values)))
                 .build();
     }
 
@@ -218,7 +227,7 @@ final class JoinPhase {
         return declaresJoin ? child.joins(true) : child;
     }
 
-    private final class Values implements TransactionalProjection<MemoryTransaction> {
+    private class Values implements TransactionalProjection<MemoryTransaction> {
         private final CoroutineProcess process;
 
         Values(CoroutineProcess process) {
@@ -262,6 +271,30 @@ final class JoinPhase {
         @Override
         public void reset(MemoryTransaction tx) {
             model.keySet().forEach(key -> tx.put(key, ""));
+        }
+    }
+
+    private final class ValuesFromLists extends Values implements CallGrouping {
+        private final ListCalls calls;
+
+        ValuesFromLists(CoroutineProcess process, ListCalls calls) {
+            super(process);
+            this.calls = calls;
+        }
+
+        @Override
+        public boolean mayJoin(Event first, int size, Event next) {
+            return calls.mayJoin(first, size, next);
+        }
+
+        @Override
+        public int eventsPerTransaction() {
+            return calls.eventsPerTransaction();
+        }
+
+        @Override
+        public List<Outcome> apply(List<Event> list, MemoryTransaction tx) throws Exception {
+            return calls.call(list, violations, () -> super.apply(list, tx));
         }
     }
 

@@ -176,6 +176,12 @@ class SimulatedChild implements Projection, TransactionalProjection<MemoryTransa
         return outcomes;
     }
 
+    /** Returns an action that lets the engine repeat every event of a call that starts now. */
+    final Runnable repeatPermit(List<Event> events) {
+        Ownership ownership = ownershipOf(events.get(0));
+        return () -> events.forEach(event -> new ProjectionCall(event, null, ownership).permitRepeat());
+    }
+
     private @Nullable Ownership ownershipOf(Event event) {
         return recordingStore.ownership(child, generation, event.entity());
     }

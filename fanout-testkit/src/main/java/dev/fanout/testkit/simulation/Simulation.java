@@ -8,6 +8,7 @@ import dev.fanout.spi.internal.ProblemKind;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
@@ -91,9 +92,26 @@ public final class Simulation {
      * @throws IllegalStateException if the run fails for another reason; the message explains how to reproduce it
      */
     public Report run() {
-        SimulationContext context = new SimulationContext(options);
+        return run(new SimulationContext(options), this::runPhases);
+    }
+
+    /** Runs the cluster and the phases with list handlers. It is a run of its own, so that {@link #run()} keeps its draws. */
+    void runWith(ListCalls lists) {
+        long seed = options.seed();
+        run(new SimulationContext(options, lists), context -> {
+            runCluster(context);
+            switch (Math.floorMod(seed, 4)) {
+                case 0 -> new CrashPhase(seed, context, lists).run();
+                case 1 -> new SlowHandlerPhase(seed, context, context.trace(), lists).run();
+                case 2 -> new DiscardPhase(seed, context, lists).run();
+                default -> new JoinPhase(seed, context, lists).run();
+            }
+        });
+    }
+
+    private Report run(SimulationContext context, Consumer<SimulationContext> phases) {
         try {
-            return runPhases(context);
+            phases.accept(context);
         } catch (RuntimeException unexpected) {
             // a busy-looping worker is stopped by an exception
             context.throwIfViolated();
@@ -101,9 +119,17 @@ public final class Simulation {
                     "seed " + options.seed() + " ended early; reproduce with: " + commandFor(options.seed()),
                     unexpected);
         }
+        context.throwIfViolated();
+        return new Report(
+                options,
+                context.steps(),
+                context.model().logModel.records(),
+                context.faultCounts(),
+                Duration.ofNanos(context.now()),
+                context.trace().hash());
     }
 
-    private Report runPhases(SimulationContext context) {
+    private void runCluster(SimulationContext context) {
         Cluster cluster = new Cluster(context, storeDecorator);
         Application application = new Application(context, cluster);
         FaultInjector faultInjector = new FaultInjector(context, cluster, application);
@@ -126,6 +152,10 @@ public final class Simulation {
         context.workloads().forEach(FeatureWorkload::check);
         queueWorkload.finish();
         cluster.close();
+    }
+
+    private void runPhases(SimulationContext context) {
+        runCluster(context);
         QuietPhase.runIfSelected(options.seed(), context);
         CrashPhase.runIfSelected(options.seed(), context);
         DiscardPhase.runIfSelected(options.seed(), context);
@@ -134,14 +164,6 @@ public final class Simulation {
         InclusionPhase.runIfSelected(options, context);
         WideningPhase.runIfSelected(options, context);
         SlowHandlerPhase.runIfSelected(options.seed(), context, context.trace());
-        context.throwIfViolated();
-        return new Report(
-                options,
-                context.steps(),
-                context.model().logModel.records(),
-                context.faultCounts(),
-                Duration.ofNanos(context.now()),
-                context.trace().hash());
     }
 
     private static void converge(

@@ -28,6 +28,7 @@ final class SimulationContext implements ViolationReporter {
     private static final List<String> TENANTS = List.of(EntityRef.DEFAULT_TENANT, "acme");
 
     private final Options options;
+    private final String variant;
     private final VirtualPlatform root;
     private final long startNanos;
     private final Random random;
@@ -53,6 +54,11 @@ final class SimulationContext implements ViolationReporter {
     private BrokenInvariantError violation;
 
     SimulationContext(Options options) {
+        this(options, null);
+    }
+
+    SimulationContext(Options options, @Nullable ListCalls lists) {
+        this.variant = lists == null ? "" : ", in the run with " + lists;
         this.options = options;
         this.root = VirtualPlatform.seeded(options.seed());
         this.startNanos = root.nanoTime();
@@ -63,6 +69,9 @@ final class SimulationContext implements ViolationReporter {
                 new Model(this, clock, this::now, trace, database, entry -> isPruned(entry.entity(), entry.version()));
         this.queueChecker = new QueueChecker(this, model, clock);
         this.workloads = FeatureWorkload.selected(this);
+        if (lists != null) {
+            workloads.add(new ListWorkload(this, lists));
+        }
     }
 
     List<FeatureWorkload> workloads() {
@@ -219,7 +228,7 @@ final class SimulationContext implements ViolationReporter {
     @Override
     public void violated(Invariant invariant, String observation) {
         if (violation == null) {
-            String when = "%.3f s, step %d".formatted(now() / 1e9, steps);
+            String when = "%.3f s, step %d".formatted(now() / 1e9, steps) + variant;
             violation = new BrokenInvariantError(invariant, observation, options, when);
         }
     }

@@ -22,7 +22,7 @@ class SlowHandler implements Projection, TransactionalProjection<MemoryTransacti
     private final Body body;
     private final int generation;
 
-    private SlowHandler(Body body, int generation) {
+    SlowHandler(Body body, int generation) {
         this.body = body;
         this.generation = generation;
     }

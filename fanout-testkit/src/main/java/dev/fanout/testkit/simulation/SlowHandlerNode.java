@@ -50,13 +50,13 @@ final class SlowHandlerNode {
             CoroutineProcess process,
             MemoryStore store,
             LateCallChecker lateCalls,
-            Function<SlowHandlerNode, SlowHandler.Body> body) {
+            Function<SlowHandlerNode, SlowHandler> handlerOf) {
         this.name = name;
         this.setup = setup;
         this.process = process;
         this.store = store;
         this.lateCalls = lateCalls;
-        this.handler = SlowHandler.of(body.apply(this), 0, setup.takesBatches());
+        this.handler = handlerOf.apply(this);
         this.fanout = Fanout.builder(new ObservedStore())
                 .nodeName(name)
                 .codec(new IntegerCodec())

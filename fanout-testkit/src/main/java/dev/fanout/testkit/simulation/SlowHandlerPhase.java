@@ -54,6 +54,7 @@ final class SlowHandlerPhase {
     private final Random random;
     private final SlowHandlerSetup setup;
     private final ViolationReporter violations;
+    private final @Nullable ListCalls lists;
     private final Trace trace;
     private final CoroutineScheduler scheduler;
     private final CoroutineProcess world;
@@ -80,8 +81,14 @@ final class SlowHandlerPhase {
     private long busyUntil;
 
     SlowHandlerPhase(long seed, ViolationReporter reporter, Trace trace) {
+        this(seed, reporter, trace, null);
+    }
+
+    SlowHandlerPhase(long seed, ViolationReporter reporter, Trace trace, @Nullable ListCalls lists) {
+        this.lists = lists;
         this.random = randomOf(seed);
-        this.setup = SlowHandlerSetup.drawn(random);
+        SlowHandlerSetup drawn = SlowHandlerSetup.drawn(random);
+        this.setup = lists == null ? drawn : drawn.forLists();
         this.trace = trace;
         this.scheduler = new CoroutineScheduler(random);
         this.violations = (invariant, observation) -> {
@@ -128,13 +135,12 @@ final class SlowHandlerPhase {
 
     private SlowHandlerNode newNode(String name) {
         CoroutineProcess process = scheduler.newProcess();
-        return new SlowHandlerNode(
-                name,
-                setup,
-                process,
-                database.connect(process),
-                lateCalls,
-                node -> (generation, events, tx) -> call(node, generation, events, tx));
+        return new SlowHandlerNode(name, setup, process, database.connect(process), lateCalls, this::handlerOf);
+    }
+
+    private SlowHandler handlerOf(SlowHandlerNode node) {
+        SlowHandler.Body body = (generation, events, tx) -> call(node, generation, events, tx);
+        return lists == null ? SlowHandler.of(body, 0, setup.takesBatches()) : new ListHandler(body, lists, violations);
     }
 
     private void startNode() {
@@ -248,6 +254,9 @@ final class SlowHandlerPhase {
         }
         if (failure != null) {
             model.failed(call);
+            if (lists != null) {
+                model.failedAsWhole(call);
+            }
         }
         model.ended(call, failure instanceof InterruptedException);
         node.lastCallEnded = scheduler.now();

@@ -59,6 +59,20 @@ record SlowHandlerSetup(
                 kind == Kind.QUEUE ? pick(random, List.of(1, 8, 100, 100)) : 1);
     }
 
+    /** Returns the nearest setup that a list handler allows. */
+    SlowHandlerSetup forLists() {
+        return new SlowHandlerSetup(
+                kind == Kind.PLAIN ? Kind.PLAIN : Kind.TRANSACTIONAL,
+                true,
+                1,
+                source == Source.REBUILD_BESIDE ? Source.REBUILD : source,
+                nodes,
+                partitions,
+                entities,
+                lease,
+                1);
+    }
+
     private static <E> E pick(Random random, List<E> choices) {
         return choices.get(random.nextInt(choices.size()));
     }

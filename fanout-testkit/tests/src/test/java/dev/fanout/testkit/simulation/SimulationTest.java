@@ -44,6 +44,9 @@ class SimulationTest {
 
     private static final long SEEDS = 8;
 
+    /** One seed in this many runs again with list handlers. The period shares no factor with those that select options. */
+    private static final int SEEDS_PER_LIST_RUN = 13;
+
     /** The seeds after the default build's. They are enough to require that every kind of fault occurs regularly. */
     private static final long LONG_SEEDS = 400 - SEEDS;
 
@@ -112,7 +115,11 @@ class SimulationTest {
 
     private static Optional<Report> run(long seed, Map<Long, Throwable> failures) {
         try {
-            Report report = Simulation.of(Options.drawn(seed).with(ADDED_USES)).run();
+            Simulation simulation = Simulation.of(Options.drawn(seed).with(ADDED_USES));
+            Report report = simulation.run();
+            if (Math.floorMod(seed, SEEDS_PER_LIST_RUN) == 1) {
+                simulation.runWith(new ListCalls(seed));
+            }
             assertThat(report.published()).as("seed %s", seed).isPositive();
             return Optional.of(report);
         } catch (AssertionError | IllegalStateException failure) {

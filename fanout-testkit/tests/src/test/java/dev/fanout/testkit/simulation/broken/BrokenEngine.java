@@ -8,6 +8,7 @@ import dev.fanout.testkit.simulation.Invariant;
 import dev.fanout.testkit.simulation.OneAttemptLimitPhase;
 import dev.fanout.testkit.simulation.OneFlowPhase;
 import dev.fanout.testkit.simulation.OneJoinPhase;
+import dev.fanout.testkit.simulation.OneListRun;
 import dev.fanout.testkit.simulation.OneSlowHandlerPhase;
 import dev.fanout.testkit.simulation.OneWideningPhase;
 import dev.fanout.testkit.simulation.Options;
@@ -458,6 +459,18 @@ enum BrokenEngine {
             "!itemClaimer.marksFailing()",
             "!lastCalls.servesSeveral()",
             "_OUTAGE"),
+    LIST_BLAMES_FIRST_EVENT(
+            "the failure of a list counts as that of its first event",
+            "dev.fanout.internal.delivery.EventLoop",
+            "(outcomes, suspects > 0)",
+            "(outcomes, false)",
+            Invariant.LISTS),
+    LIST_TOO_LONG(
+            "a list gets one event more than its handler allows",
+            "dev.fanout.internal.delivery.EventLoop",
+            "first, to - from,",
+            "first, to - from - 1,",
+            Invariant.LISTS),
     ITEM_AFTER_SHUTDOWN(
             "a consumer starts further items while its node closes",
             "dev.fanout.internal.consumer.ItemDispatcher",
@@ -478,7 +491,7 @@ enum BrokenEngine {
     private final String replacement;
     private final @Nullable Use feature;
 
-    /** For a mutant that only slow handlers expose, the invariant that it must break. */
+    /** For a mutant that only slow handlers or lists expose, the invariant that it must break. */
     private final @Nullable Invariant callBound;
 
     /** For a mutant that only a flow phase exposes, the name of the property that it must violate. */
@@ -563,6 +576,7 @@ enum BrokenEngine {
                     TENANTS_PASS_CATALOGUE,
                     PARKED_TYPE_FORGOTTEN -> OneJoinPhase.class;
             case GAINED_SOURCE_IGNORED, PRUNED_TYPES_IGNORED -> OneWideningPhase.class;
+            case LIST_BLAMES_FIRST_EVENT, LIST_TOO_LONG -> OneListRun.class;
             case ATTEMPTS_FORGOTTEN_AT_TAKEOVER -> OneAttemptLimitPhase.class;
             default -> callBound != null ? OneSlowHandlerPhase.class : OneSeed.class;
         };
