@@ -837,6 +837,7 @@
                   -->
                   <exclude>dev.fanout.spring.boot.FanoutHandler#fallback()</exclude>
                   <exclude>dev.fanout.spring.boot.FanoutHandler#maxAttempts()</exclude>
+                  <exclude>dev.fanout.spring.boot.FanoutHandler#maxBatch()</exclude>
                 </excludes>
                 <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
                 <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
