@@ -121,9 +121,13 @@ public final class CursorReporter implements HangListener {
         // Lists fail before their poison event is known. Their warnings must not displace the one that names it.
         if (failures == 1 || (takesLists && event != null && !namedEvent)) {
             namedEvent = event != null;
+            boolean isList = takesLists && event == null;
             warnThrottled(
-                    takesLists && event == null ? "failed a list" : "failed a delivery",
-                    "{} position={}{} delivery failed and will be tried again: {}",
+                    isList ? "failed a list" : "failed a delivery",
+                    isList
+                            ? "{} position={}{} a list of later events failed and will be tried again; if an event then"
+                                    + " fails alone, another warning names it: {}"
+                            : "{} position={}{} delivery failed and will be tried again: {}",
                     label,
                     position.getAsLong(),
                     name(event),

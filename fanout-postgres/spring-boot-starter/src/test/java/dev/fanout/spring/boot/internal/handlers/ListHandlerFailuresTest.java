@@ -224,7 +224,9 @@ class ListHandlerFailuresTest {
             deliver(context, placed(200, 200));
 
             assertThat(database.column(BOOKED)).isEqualTo(numbers(200));
-            assertThat(log.getAll()).contains("HandlerTimeoutException").doesNotContain(" parked ");
+            assertThat(log.getAll())
+                    .contains("a list of later events failed", "HandlerTimeoutException")
+                    .doesNotContain(" parked ");
         });
     }
 
