@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copies the pages that the manual's index leads to: node collect-pages.js DOCS OUTPUT
 // The Markdown is written for a git browser, so it also links to source files and folders. Each of those becomes a page,
-// except that a link to a class of the library leads to its Javadoc.
+// except that a link to a class of the library leads to its Javadoc. Internal classes have none.
 import fs from 'node:fs';
 import path from 'node:path';
 
 const [docs, output] = process.argv.slice(2).map((argument) => path.resolve(argument));
 const IMAGE = /\.(png|svg)$/;
-const LIBRARY_CLASS = /^\.\.\/.*\/src\/main\/java\/(.+)\.java$/;
+const LIBRARY_CLASS = /^\.\.\/.*\/src\/main\/java\/(?!.*\binternal\/)(.+)\.java$/;
 const CODE_OR_LINK = /(`+)[^]*?\1|\]\((?!\w+:)([^)#]+)/g;
 
 // Iteration over a Set also visits the entries that rewriteLinks adds.
