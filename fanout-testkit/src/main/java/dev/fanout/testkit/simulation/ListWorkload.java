@@ -6,7 +6,7 @@ import dev.fanout.ChildSpec.Kind;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.CallGrouping;
+import dev.fanout.spi.internal.engine.CallGrouping;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.util.List;
 

@@ -11,7 +11,7 @@ import dev.fanout.Outcome;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
-import dev.fanout.spi.internal.CallGrouping;
+import dev.fanout.spi.internal.engine.CallGrouping;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;

@@ -5,7 +5,7 @@ import dev.fanout.ChildSpec;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.StartRefusedException;
-import dev.fanout.spi.internal.CallGrouping;
+import dev.fanout.spi.internal.engine.CallGrouping;
 import java.io.Flushable;
 import java.sql.Connection;
 import java.util.Collections;

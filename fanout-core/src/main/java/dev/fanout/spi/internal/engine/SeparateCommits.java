@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.spi.internal;
+package dev.fanout.spi.internal.engine;
 
 /** A transactional projection that may also commit outside the delivery's transaction, and learns that only after the engine is built. */
 public interface SeparateCommits {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.spi.internal;
+package dev.fanout.spi.internal.engine;
 
 import dev.fanout.Event;
 
