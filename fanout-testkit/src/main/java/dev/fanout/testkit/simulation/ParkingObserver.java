@@ -8,6 +8,7 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Store;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.spi.ForwardingStore;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -42,6 +43,12 @@ final class ParkingObserver extends ForwardingStore<MemoryTransaction> {
 
     private record ObservedCursors(Cursors<MemoryTransaction> cursors, Consumer<List<Cursors.Blocked>> onStored)
             implements Cursors<MemoryTransaction> {
+
+        @Override
+        @Deprecated
+        public Duration patience(MemoryTransaction tx) {
+            return cursors.patience(tx);
+        }
 
         @Override
         public void advance(Advance advance) {
