@@ -32,6 +32,12 @@ class MaxAttemptsTest extends MaxAttemptsScenarios<Connection> {
                    other_failures = b.other_failures + n.failures, wish = null, wish_up_to = null, asked_at = null
               from (select ?::bigint as version, ?::integer as failures) n""";
 
+    /** A pool that is closed under a running node can miss a connection. The engine's own sessions have other names. */
+    private static final String END_POOLED_SESSIONS = """
+            select pg_terminate_backend(pid) from pg_stat_activity
+             where datname = current_database() and application_name = 'PostgreSQL JDBC Driver'
+               and pid <> pg_backend_pid()""";
+
     private final TestDatabase database;
     private final List<HikariDataSource> pools = new ArrayList<>();
     private HikariDataSource pool;
@@ -83,7 +89,11 @@ class MaxAttemptsTest extends MaxAttemptsScenarios<Connection> {
     @AfterEach
     void closePools() {
         stop();
+        boolean crashed = pools.stream().anyMatch(HikariDataSource::isClosed);
         pools.forEach(HikariDataSource::close);
+        if (crashed) {
+            database.execute(END_POOLED_SESSIONS);
+        }
         if (restricted) {
             database.execute("drop schema limited cascade; drop table public.journal;"
                     + " drop role limited_reader, limited_appender, limited_runner");
