@@ -87,6 +87,7 @@ class LateHandlerAdviceTest {
                 .withPropertyValues("mail.calls=" + calls, "fanout.handler-timeout=5m")
                 .run(context -> {
                     assertThat(overlap.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+                            .as("%d of %d advised calls did not start", overlap.getCount(), calls)
                             .isTrue();
                     await().atMost(TIMEOUT).until(() -> engine(context).status().isDrained());
                 });
