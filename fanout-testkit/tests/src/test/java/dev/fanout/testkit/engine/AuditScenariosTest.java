@@ -233,6 +233,22 @@ class AuditScenariosTest extends VirtualScene {
     }
 
     @Test
+    void a_discarded_event_is_a_finding_until_the_next_one_is_applied() {
+        Fanout<MemoryTransaction> fanout = start(c -> c.latestOnly().audit(BRISK));
+        store.poison.add("a");
+        save(fanout, 1, "a");
+        assertNoFindingFor(fanout, 20);
+
+        fanout.children().discard(NAME, asset("a"));
+        time.passUntil(() -> fanout.children().parked(NAME).isEmpty(), MINUTE);
+        assertThat(pass(fanout).missing()).isEqualTo(1);
+
+        store.poison.clear();
+        save(fanout, 2, "a");
+        assertThat(pass(fanout).findings()).isZero();
+    }
+
+    @Test
     void a_delay_and_the_filter_of_a_parent_cause_no_finding_and_hide_none() {
         Fanout<MemoryTransaction> fanout = started(builder().stream("saved", s -> s)
                 .child(
