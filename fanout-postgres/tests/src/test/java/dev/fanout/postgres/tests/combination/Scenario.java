@@ -26,10 +26,12 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
 import org.awaitility.Awaitility;
@@ -83,6 +85,9 @@ final class Scenario implements AutoCloseable {
 
     /** The last write that a history window may have removed before each store's last rebuild. */
     private final Map<DerivedStore, Long> prunedBeforeRebuild = new HashMap<>();
+
+    /** The keys of the entities of which the audited child has discarded an event. */
+    private final Set<String> discardedByAudited = new HashSet<>();
 
     Scenario(TestDatabase database, long seed) {
         this.database = database;
@@ -147,9 +152,15 @@ final class Scenario implements AutoCloseable {
         assertThat(fanout().audits().findings(Application.AUDITED, 10)).isEmpty();
     }
 
-    /** The audited store can be wrong only after its child has lost records, which a rebuild may since have restored. */
+    /**
+     * The audited store can be wrong only for an entity with a discarded event, or after its child has lost records. A further
+     * write or a rebuild may since have corrected it.
+     */
     private void assertNoFalseAlarm() {
-        List<Audits.Finding> findings = fanout().audits().findings(Application.AUDITED, 10);
+        List<Audits.Finding> findings =
+                fanout().audits().findings(Application.AUDITED, Primary.ENTITIES.size()).stream()
+                        .filter(finding -> !discardedByAudited.contains(finding.key()))
+                        .toList();
         if (!findings.isEmpty()) {
             boolean mayHaveLostRecords = lastExpiredWrite > 0
                     && (Oracle.needsRebuild(fanout().status(), Application.AUDITED)
@@ -359,6 +370,9 @@ final class Scenario implements AutoCloseable {
                 .version();
         long version = children.parked(child, entity).map(ParkedEntity::version).orElse(newest);
         Children.DiscardResult result = children.discardEvent(child, entity, version, Duration.ofSeconds(2));
+        if (result == Children.DiscardResult.DISCARDED && child.equals(Application.AUDITED)) {
+            discardedByAudited.add(entity.toString());
+        }
         primary.save(fanout(), application.revision(), entity);
         return child + " " + entity + "/" + version + " " + result;
     }
