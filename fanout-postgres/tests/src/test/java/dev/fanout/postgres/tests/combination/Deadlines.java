@@ -21,6 +21,13 @@ import org.awaitility.Awaitility;
 final class Deadlines {
 
     private final Set<EntityRef> waiting = new HashSet<>();
+    private final Set<EntityRef> onceErased = new HashSet<>();
+
+    /**
+     * The entities that were erased, recreated and deleted. Their timers can no longer fire. Once the tombstone is pruned, such a
+     * timer looks like one from before the erasure, and the erasure's sweep may remove it.
+     */
+    private final Set<EntityRef> mayBeSwept = new HashSet<>();
 
     /** Returns when the append has committed. */
     void append(Fanout<Connection> fanout, Append append, boolean byTimer) throws Exception {
@@ -36,6 +43,7 @@ final class Deadlines {
             return version;
         });
         waiting.add(entity);
+        mayBeSwept.remove(entity);
         if (byTimer) {
             Awaitility.await("timer")
                     .pollInSameThread()
@@ -47,13 +55,23 @@ final class Deadlines {
 
     void erased(EntityRef entity) {
         waiting.remove(entity);
+        mayBeSwept.remove(entity);
+        onceErased.add(entity);
+    }
+
+    void deleted(EntityRef entity) {
+        if (onceErased.contains(entity)) {
+            mayBeSwept.add(entity);
+        }
     }
 
     /** Cancels the distant timers, and checks that exactly the expected ones were waiting. */
     void cancelAll(Fanout<Connection> fanout) throws Exception {
         for (EntityRef entity : Primary.ENTITIES) {
             boolean cancelled = fanout.inTransaction(tx -> fanout.cancel(tx, entity.tenant(), key(entity)));
-            assertThat(cancelled).as("%s has a timer", entity).isEqualTo(waiting.remove(entity));
+            if (!mayBeSwept.contains(entity)) {
+                assertThat(cancelled).as("%s has a timer", entity).isEqualTo(waiting.contains(entity));
+            }
         }
     }
 

@@ -56,6 +56,7 @@ final class Primary {
             fanout.inTransaction(tx ->
                     fanout.append(tx, Append.to(entity).deleted(entity.type() + ".deleted", payload)));
             lastWrites.put(entity, ++writes);
+            deadlines.deleted(entity);
         }
     }
 
