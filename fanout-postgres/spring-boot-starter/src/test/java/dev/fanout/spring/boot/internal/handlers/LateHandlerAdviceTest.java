@@ -77,6 +77,7 @@ class LateHandlerAdviceTest {
                                     .stream()
                                     .map(Problem::remedy)
                                     .anyMatch(remedy -> advice.reset(remedy).find()));
+                    engine(context).children().pause("mail");
                 });
         int calls = Integer.parseInt(advice.group(1));
         assertThat(calls).isGreaterThan(1);
@@ -86,6 +87,10 @@ class LateHandlerAdviceTest {
                 .withBean(CountDownLatch.class, () -> overlap)
                 .withPropertyValues("mail.calls=" + calls, "fanout.handler-timeout=5m")
                 .run(context -> {
+                    // When the listener connects, a partition waits for its running calls, and these would never end.
+                    await().atMost(TIMEOUT)
+                            .until(() -> database.number("select count(listener_pid) from fanout.node") == 1);
+                    engine(context).children().resume("mail");
                     assertThat(overlap.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                             .as("%d of %d advised calls did not start", overlap.getCount(), calls)
                             .isTrue();
