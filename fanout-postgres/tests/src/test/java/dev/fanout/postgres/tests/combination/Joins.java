@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 
 /**
@@ -40,6 +41,7 @@ final class Joins {
 
     private final List<Sales> tenants = List.of(new Sales("cato"), new Sales("dune"));
     private final Map<String, Integer> attempts = new ConcurrentHashMap<>();
+    private final AtomicInteger outages = new AtomicInteger();
 
     void declare(
             FanoutBuilder<Connection> builder, DataSource dataSource, int partitions, int release, ListHandlers lists) {
@@ -89,11 +91,15 @@ final class Joins {
         return typed;
     }
 
-    /** Fails an event once, because a second failure could come after the short {@code undecidedFor} has ended the hold. */
+    /**
+     * Fails an event once, and each with its own SQLState. A second failure in one outage could come after the short {@code
+     * undecidedFor} has ended the hold.
+     */
     private void loseTableSometimes(Event event) {
         if (event.payload().as(Sales.Change.class).ordinal() % 31 == 5
                 && attempts.merge(event.id() + "/joined/" + event.replayed(), 1, Integer::sum) == 1) {
-            throw new IllegalStateException(new SQLException("the table is being migrated", "42P01"));
+            String state = Integer.toString(42_000 + outages.incrementAndGet());
+            throw new IllegalStateException(new SQLException("the table is being migrated", state));
         }
     }
 
