@@ -38,6 +38,7 @@ final class Application implements AutoCloseable {
     static final String STREAM = "shop";
     static final String CHILD_STREAM = "audit";
     static final String FORWARDER = "to-audit";
+    static final String FORWARDED = "audit-trail";
     static final String QUEUE = "jobs";
     static final String TOTALS = "totals";
     static final String AUDITED = "latest";
@@ -113,7 +114,7 @@ final class Application implements AutoCloseable {
         stores.get(RETRIED).retriedOnSchedule = true;
         stores.put("eu", new DerivedStore(entity -> Primary.region(entity).equals("eu"), entity -> true, false));
         stores.put("latest", DerivedStore.selfGated(entity -> true));
-        stores.put("audit-trail", DerivedStore.of(ofType("customer")));
+        stores.put(FORWARDED, DerivedStore.of(ofType("customer")));
         stores.put(LimitedAttempts.CHILD, limited.store());
         stores.put(ListHandlers.PLAIN, DerivedStore.of(entity -> true));
         for (String tenant : Primary.TENANTS) {
@@ -183,7 +184,7 @@ final class Application implements AutoCloseable {
                 .child(LimitedAttempts.CHILD, c -> limited.declare(c.of(STREAM)))
                 .child(ListHandlers.PLAIN, c -> c.of(STREAM).projection(lists.plain(stores.get(ListHandlers.PLAIN))))
                 .child(FORWARDER, c -> c.of(STREAM).filter(Filter.type("customer.*")).stream(CHILD_STREAM))
-                .child("audit-trail", c -> c.of(CHILD_STREAM).projection(stores.get("audit-trail")))
+                .child(FORWARDED, c -> c.of(CHILD_STREAM).projection(stores.get(FORWARDED)))
                 .child(
                         QUEUE,
                         c -> release % 2 == 0

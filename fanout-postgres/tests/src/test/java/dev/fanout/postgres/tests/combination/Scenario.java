@@ -474,9 +474,11 @@ final class Scenario implements AutoCloseable {
         Status status = fanout().status();
         status.allChildren().stream().filter(child -> child.parked() > 0).forEach(open::add);
         for (Status.Child child : status.otherChildren()) {
-            if (child.lost() > 0
-                    && reports(status, "switch_blocked", child.child().replaceAll("@.*", ""))) {
-                fanout().rebuilds().forceSwitch(child.child().replaceAll("@.*", ""));
+            String name = child.child().replaceAll("@.*", "");
+            boolean lostUpstream =
+                    name.equals(Application.FORWARDED) && Oracle.needsRebuild(status, Application.FORWARDER);
+            if ((child.lost() > 0 || lostUpstream) && reports(status, "switch_blocked", name)) {
+                fanout().rebuilds().forceSwitch(name);
             }
         }
         for (String child : idle) {
