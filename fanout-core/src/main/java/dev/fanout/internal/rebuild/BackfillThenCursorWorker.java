@@ -114,9 +114,8 @@ public final class BackfillThenCursorWorker implements Worker {
             return NextStep.ON_SIGNAL;
         }
         if (partitionBackfill != null) {
-            // The backfill has replayed some of the records that retention removed. The cursor MUST count those as
-            // lost:
-            // from the cache, it would deliver the others out of order, and report nothing.
+            // If retention has removed unread records, the backfill has replayed only some of them. The cursor MUST
+            // count them as lost. From the cache, it would deliver the others out of order, and report nothing.
             dropCachedRecords.run();
         }
         Worker next = activation.begin(cursor);
