@@ -25,7 +25,6 @@ public final class BackfillThenCursorWorker implements Worker {
     private static final Duration WAIT = Duration.ofMillis(50);
 
     private Worker cursor;
-    private final Runnable dropCachedRecords;
     private final Supplier<Optional<Rebuilding>> rebuild;
     private final BackfillFactory backfillFactory;
     private final Activation activation;
@@ -65,20 +64,17 @@ public final class BackfillThenCursorWorker implements Worker {
     /**
      * Creates the worker of a partition.
      *
-     * @param dropCachedRecords makes the cursor read the stored log instead of the node's cache
      * @param rebuild supplies the attachment's rebuild, as of this node's latest layout
      * @param onFailure receives each failure before the cursor runs, except an outage of the database
      */
     public BackfillThenCursorWorker(
             Worker cursor,
-            Runnable dropCachedRecords,
             Supplier<Optional<Rebuilding>> rebuild,
             BackfillFactory backfillFactory,
             Activation activation,
             Consumer<Exception> onFailure) {
         this.onFailure = onFailure;
         this.cursor = cursor;
-        this.dropCachedRecords = dropCachedRecords;
         this.rebuild = rebuild;
         this.backfillFactory = backfillFactory;
         this.activation = activation;
@@ -112,11 +108,6 @@ public final class BackfillThenCursorWorker implements Worker {
         // A cancelled backfill may still run calls, and the cursor's events of those entities MUST follow them.
         if (partitionBackfill != null && !partitionBackfill.drain()) {
             return NextStep.ON_SIGNAL;
-        }
-        if (partitionBackfill != null) {
-            // If retention has removed unread records, the backfill has replayed only some of them. The cursor MUST
-            // count them as lost. From the cache, it would deliver the others out of order, and report nothing.
-            dropCachedRecords.run();
         }
         Worker next = activation.begin(cursor);
         if (next == null) {
