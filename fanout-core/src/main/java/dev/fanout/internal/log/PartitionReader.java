@@ -149,6 +149,16 @@ public final class PartitionReader {
         }
     }
 
+    /** Returns the records from a position on that retention has removed, and that the cache still holds. */
+    public List<LogRecord> removedButCached(long position) {
+        if (logCache.cached(partition, position, 1).isEmpty()) {
+            return List.of();
+        }
+        RecordId stored = last(log.read(partition, position, 1, 1, Duration.ZERO));
+        long removed = stored == null ? 0 : stored.position() - position;
+        return logCache.cached(partition, position, (int) Math.min(removed, Integer.MAX_VALUE / 2));
+    }
+
     /** Returns whether the stored log has no due record from a position on. */
     public boolean endsAt(long position) {
         return readLog(position, 1, 1).records().isEmpty();

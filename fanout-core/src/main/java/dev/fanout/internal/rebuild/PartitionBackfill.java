@@ -23,6 +23,7 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.PartitionSet;
 import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
+import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.ErasureEvidence;
@@ -31,6 +32,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -96,6 +98,7 @@ public final class PartitionBackfill<T> {
     PartitionBackfill(
             BackfillTarget backfillTarget,
             @Nullable OrderedHistory ordered,
+            LongFunction<List<LogRecord>> removedButCached,
             Store<T> store,
             ChildRuntime<T> childRuntime,
             CursorContext cursorContext,
@@ -118,7 +121,7 @@ public final class PartitionBackfill<T> {
                 history,
                 ordered,
                 backfillTarget,
-                backfillCutoff(backfillTarget, store),
+                backfillCutoff(backfillTarget, store, removedButCached),
                 compactionCheck,
                 evidence,
                 cursorContext.memoryBudget());
@@ -139,13 +142,15 @@ public final class PartitionBackfill<T> {
                 .createWorker(logCache, withFastRetries(cursorContext.settings()), handle, evidence::blames);
     }
 
-    private static BackfillCutoff backfillCutoff(BackfillTarget backfillTarget, Store<?> store) {
+    private static BackfillCutoff backfillCutoff(
+            BackfillTarget backfillTarget, Store<?> store, LongFunction<List<LogRecord>> removedButCached) {
         return new BackfillCutoff(
                 store.history(),
                 store.cursors(),
                 backfillTarget.upstream(),
                 backfillTarget.partition(),
-                backfillTarget.serving());
+                backfillTarget.serving(),
+                removedButCached);
     }
 
     private static Settings withFastRetries(Settings settings) {
