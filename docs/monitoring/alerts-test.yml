@@ -425,7 +425,7 @@ tests:
           - exp_labels: {job: "shop", child: "search", severity: "warning"}
             exp_annotations:
               summary: "search is about to lose events to retention"
-              description: Run fanout status. Let the child catch up, or raise the stream's retention.
+              description: Run fanout status. Let the child catch up, or deploy it without dropBehind.
       - {alertname: FanoutRetentionNear, eval_time: 90m, exp_alerts: *a9}
 
   - name: FanoutOrderBroken is quiet when healthy, fires, and ends with the warning
@@ -522,7 +522,7 @@ tests:
           - exp_labels: {job: "shop", child: "search", severity: "critical"}
             exp_annotations:
               summary: "search lost events"
-              description: Run fanout rebuild search, and consider a longer retention.
+              description: Run fanout rebuild search. Only a child without dropBehind keeps its unread events.
       - {alertname: FanoutEventsLost, eval_time: 90m, exp_alerts: *a13}
 
   - name: FanoutStatusUnavailable is quiet when healthy, fires, and stays firing

@@ -51,7 +51,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.child }} lost events"
-          description: Run fanout rebuild {{ $labels.child }}, and consider a longer retention.
+          description: Run fanout rebuild {{ $labels.child }}. Only a child without dropBehind keeps its unread events.
 
       # The gauge is also 1 during a rebuild, which is only a warning.
       - alert: FanoutNeedsRebuild
@@ -174,7 +174,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.child }} is about to lose events to retention"
-          description: Run fanout status. Let the child catch up, or raise the stream's retention.
+          description: Run fanout status. Let the child catch up, or deploy it without dropBehind.
 
       - alert: FanoutOrderBroken
         expr: max by (job, child) (fanout_order_broken) > 0

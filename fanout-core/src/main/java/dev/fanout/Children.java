@@ -127,7 +127,7 @@ public interface Children<T> {
      * @param child the child's name
      * @return false if the child was already attached; nothing was changed
      * @throws UnknownChildException if this process does not declare the child
-     * @throws StartRefusedException if the stream is at its limit of children, or its retention is too short
+     * @throws StartRefusedException if the stream is at its limit of children
      */
     boolean attach(String child);
 
@@ -140,7 +140,7 @@ public interface Children<T> {
      * @param child the child's declaration
      * @return false if the child was already attached; this process can now run it in either case
      * @throws StartRefusedException if the declaration is incomplete or differs from the stored one, or if the stream
-     *     does not exist, is at its limit of children or has too short a retention
+     *     does not exist or is at its limit of children
      */
     boolean attach(ChildSpec<T> child);
 
@@ -177,7 +177,7 @@ public interface Children<T> {
     }
 
     /**
-     * Pauses a child. Pausing does not extend the stream's retention.
+     * Pauses a child. Its unread events wait, unless it declares {@link ChildSpec#dropBehind()}.
      *
      * @param child the child's name
      * @return false if the child is detached or already paused
@@ -204,7 +204,6 @@ public interface Children<T> {
      * @return false if the child is detached or already has this delay
      * @throws UnknownChildException if there is no such child
      * @throws IllegalArgumentException if the delay is negative or too long
-     * @throws StartRefusedException if the stream's retention is too short
      */
     boolean delay(String child, Duration delay);
 

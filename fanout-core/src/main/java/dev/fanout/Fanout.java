@@ -57,7 +57,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>An event exists if and only if its transaction committed, and is as durable as that commit.
  *   <li>A child receives every event published to its stream after its starting position, unless a filter or {@code
- *       latestOnly()} excludes it, you discard it, or retention removes it first. fanout counts each such event.
+ *       latestOnly()} excludes it, you discard it, or it expires under {@code dropBehind()}. fanout counts each such
+ *       event.
  *   <li>Effects written in the delivery's own PostgreSQL transaction happen exactly once. Other effects happen at least
  *       once.
  *   <li>A child receives one entity's events in commit order, except in a {@code LIFO} or {@code RANDOM} queue, or when

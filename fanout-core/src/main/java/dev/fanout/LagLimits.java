@@ -70,7 +70,7 @@ public final class LagLimits {
 
     /**
      * {@return the share of a stream's retention, less the child's delay, from which an unread event raises the problem
-     * {@code retention_near}} The default is 0.8.
+     * {@code retention_near} for a child with {@link ChildSpec#dropBehind()}} The default is 0.8.
      */
     public double retentionUsed() {
         return retentionUsed;

@@ -518,8 +518,8 @@ public final class Settings implements Cloneable {
     }
 
     /**
-     * {@return how long published records are kept if the stream declares no retention} The default is 7 days, which
-     * leaves time to fix a child that fails over a weekend.
+     * {@return how long published records are kept if the stream declares no retention} The default is 7 days. A
+     * record that a child has not read stays longer, unless the child declares {@link ChildSpec#dropBehind()}.
      */
     public Duration streamRetention() {
         return streamRetention;

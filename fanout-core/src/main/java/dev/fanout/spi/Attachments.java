@@ -69,7 +69,7 @@ public interface Attachments {
      * @param child the child; its delay is stored with it
      * @return false if the child is already attached
      * @throws dev.fanout.StartRefusedException if the child is attached with a different stream, target or
-     *     filter, if its name is another child's former name, or if the stream is not stored, has too many children or has too short a retention
+     *     filter, if its name is another child's former name, or if the stream is not stored or has too many children
      */
     boolean attach(Declaration.Child child);
 
@@ -110,7 +110,6 @@ public interface Attachments {
      * @param child the child's name
      * @param delay the minimum age of a record before delivery
      * @return false if the child is not attached or already has this delay
-     * @throws dev.fanout.StartRefusedException if the stream's retention is too short for the delay
      */
     boolean delay(String child, Duration delay);
 

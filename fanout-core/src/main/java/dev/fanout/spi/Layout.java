@@ -7,11 +7,13 @@ import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec.Partitioner;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.function.BinaryOperator;
 
 /**
  * The stored topology: the streams and children declared by all processes.
@@ -376,6 +378,20 @@ public record Layout(
     }
 
     /**
+     * Returns how long a stream keeps its records, read or not.
+     *
+     * @param stream the number of a stream of this layout
+     * @return the stream's retention, extended if a delayed child needs more
+     */
+    public Duration retention(int stream) {
+        Duration retention = stream(stream).orElseThrow().retention();
+        return attachments.stream()
+                .filter(child -> child.stream() == stream && !child.delay().isZero())
+                .map(child -> child.delay().plus(Limits.BEYOND_DELAY))
+                .reduce(retention, BinaryOperator.maxBy(Comparator.naturalOrder()));
+    }
+
+    /**
      * Checks that a stream can get another partition set.
      *
      * @param stream the stream
@@ -399,7 +415,14 @@ public record Layout(
         }
     }
 
-    private boolean receivesFrom(Attachment child, Stream stream) {
+    /**
+     * Returns whether a child reads a stream, or one below it.
+     *
+     * @param child the child's attachment
+     * @param stream the stream
+     * @return true if the stream's events can reach the child
+     */
+    public boolean receivesFrom(Attachment child, Stream stream) {
         return child.stream() == stream.no()
                 || stream(child.stream())
                         .flatMap(this::feeding)

@@ -12,7 +12,7 @@ public final class Limits {
     public static final int CHILDREN = 108;
 
     /**
-     * The minimum margin by which a stream's retention exceeds its children's longest delay, so that they can catch up.
+     * A stream keeps its records for at least this much more than its children's longest delay, so that they can catch up.
      */
     public static final Duration BEYOND_DELAY = Duration.ofHours(1);
 
@@ -55,25 +55,5 @@ public final class Limits {
     /** Rounds up to microseconds, as the store does. */
     private static Duration stored(Duration delay) {
         return delay.plusNanos(999).truncatedTo(ChronoUnit.MICROS);
-    }
-
-    /**
-     * Checks that a stream's retention is at least a child's delay plus {@link #BEYOND_DELAY}.
-     *
-     * @param stream the stream's name
-     * @param retention the stream's retention
-     * @param child the child's name
-     * @param delay the child's delay; zero is always accepted
-     * @throws StartRefusedException if records could be removed before the child has processed them
-     */
-    public static void checkRetention(String stream, Duration retention, String child, Duration delay) {
-        Duration floor = delay.plus(BEYOND_DELAY);
-        if (!delay.isZero() && retention.compareTo(floor) < 0) {
-            throw new StartRefusedException("stream '" + stream + "' keeps its records for " + retention
-                    + ", child '" + child + "' gets them after " + delay
-                    + ": a stream keeps its records for the longest"
-                    + " delay of its children and " + BEYOND_DELAY + " more; set retention(..) to " + floor
-                    + " or longer, in Spring Boot with fanout.streams." + stream + ".retention");
-        }
     }
 }

@@ -2,8 +2,17 @@
 package dev.fanout.spi;
 
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
-/** Removes published records that are older than their stream's retention. */
+/**
+ * Removes published records that are older than their stream's retention.
+ *
+ * <p>An attached child, and each of a queue's instances, <em>holds</em> the records that it has not read. A child that
+ * declares {@code dropBehind} holds them only while it, or a child downstream of it, is backfilled.
+ */
 public interface Retention {
 
     /**
@@ -22,9 +31,9 @@ public interface Retention {
     record Batch(long records, long next) {}
 
     /**
-     * Removes the oldest records of a partition in position order, and stops at the first that has not expired. Always
-     * keeps the last record, because the partition's head is read from it. Locks only the rows that it removes, and
-     * never waits for a lock.
+     * Removes the oldest records of a partition in position order, and stops at the first that is held or has not
+     * expired. Always keeps the last record, because the partition's head is read from it. Blocks no append or delivery,
+     * and takes turns with attaching a child to the stream.
      *
      * @param lease the retention lease
      * @param partition the partition
@@ -35,4 +44,37 @@ public interface Retention {
      * @throws FencedException if another node has acquired the lease; nothing is removed
      */
     Batch remove(Lease lease, StreamPartition partition, long from, Instant before, int limit);
+
+    /**
+     * Stores whether children declare {@code dropBehind}. A new attachment does not. May omit one that is locked.
+     *
+     * @param declared the declarations, by attachment number
+     */
+    void storeDropBehind(Map<Integer, Boolean> declared);
+
+    /** {@return the numbers of the attachments that hold no records now} */
+    Set<Integer> dropping();
+
+    /**
+     * A reader that holds expired records.
+     *
+     * @param attachment the child's attachment number
+     * @param tenant the queue instance's tenant; null for the child's cursor
+     * @param instance the queue instance's id; null for the child's cursor
+     * @param records the number of expired records that it has not read, in all partitions
+     */
+    record Holder(
+            int attachment,
+            @Nullable String tenant,
+            @Nullable String instance,
+            long records) {}
+
+    /**
+     * Finds the readers that hold expired records.
+     *
+     * @param stream the stream number
+     * @param before the cutoff, as in {@link #remove}
+     * @return for each such child the reader that holds most, by attachment number
+     */
+    List<Holder> holders(int stream, Instant before);
 }

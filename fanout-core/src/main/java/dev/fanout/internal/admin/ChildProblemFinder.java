@@ -82,7 +82,7 @@ final class ChildProblemFinder {
     private final Store<?> store;
     private final Survey survey;
     private final List<Node> live;
-    private final double retentionUsed;
+    private final HeldLogFinder heldLogs;
     private int causeQueries;
     private @Nullable ThrottledChildren throttled;
     private @Nullable List<Waiting> waiting;
@@ -140,11 +140,11 @@ final class ChildProblemFinder {
         }
     }
 
-    ChildProblemFinder(Store<?> store, Survey survey, List<Node> live, double retentionUsed) {
+    ChildProblemFinder(Store<?> store, Survey survey, List<Node> live, HeldLogFinder heldLogs) {
         this.store = store;
         this.survey = survey;
         this.live = live;
-        this.retentionUsed = retentionUsed;
+        this.heldLogs = heldLogs;
     }
 
     List<Problem> find(Attachment attachment, List<Status.Child> partitions) {
@@ -277,7 +277,7 @@ final class ChildProblemFinder {
                     ProblemKind.PAUSED,
                     "is paused",
                     "it receives no events until it is resumed",
-                    "Run `fanout resume " + name + "` before retention removes events that it has not read."));
+                    "Run `fanout resume " + name + "`."));
         }
         Set<String> required = NodeCapabilities.requiredToRun(child.attachment(), survey.layout());
         if (live.stream().noneMatch(node -> Announcements.hasAll(node, required))) {
@@ -512,19 +512,16 @@ final class ChildProblemFinder {
 
     /** A delayed child is behind by its delay on purpose, so only the time after the delay counts. */
     private Optional<Problem> retention(Subject child, Optional<Problem> obstacle) {
-        Duration late = child.partitions().stream()
-                .filter(partition -> partition.pending() > 0)
-                .map(partition -> partition.lag().age())
-                .max(Comparator.naturalOrder())
-                .orElse(Duration.ZERO);
+        Duration late = late(child.partitions());
         Duration delay = child.attachment().delay();
         return survey.layout().stream(child.attachment().stream())
-                .filter(stream -> nearsRetention(late, stream.retention().minus(delay), retentionUsed))
+                .filter(stream -> heldLogs.nearsLoss(child.attachment(), late))
                 .map(stream -> ProblemKind.RETENTION_NEAR.problem(
                         child.name(),
                         child.name() + " is about to lose events to retention",
                         "its oldest unread event is " + duration(late.plus(delay)) + " old, and stream " + stream.name()
-                                + " keeps events for " + duration(stream.retention())
+                                + " keeps events for "
+                                + duration(survey.layout().retention(stream.no()))
                                 + obstacle.map(found -> "; " + found.cause()).orElse(""),
                         (child.attachment().paused()
                                         ? "Run `fanout resume " + child.name() + "`"
@@ -533,17 +530,16 @@ final class ChildProblemFinder {
                                                 .map(limit -> "Double the limit with `"
                                                         + ProblemText.raiseCommand(limit) + "`")
                                                 .orElse("Let the child catch up"))
-                                + ", or declare a longer retention for stream '" + stream.name()
-                                + "' and restart a node."));
+                                + ", or deploy it without dropBehind."));
     }
 
-    static boolean nearsRetention(Duration age, Duration retention, double share) {
-        return !age.isZero() && seconds(age) >= share * seconds(retention);
-    }
-
-    /** A retention can be too long for a count of milliseconds. */
-    private static double seconds(Duration duration) {
-        return duration.toSeconds() + duration.toNanosPart() / 1e9;
+    /** Returns how late a child's oldest unread event is. */
+    static Duration late(List<Status.Child> partitions) {
+        return partitions.stream()
+                .filter(partition -> partition.pending() > 0)
+                .map(partition -> partition.lag().age())
+                .max(Comparator.naturalOrder())
+                .orElse(Duration.ZERO);
     }
 
     private Optional<Problem> incomplete(Subject child) {

@@ -63,7 +63,7 @@ public final class DelayRollout {
     /**
      * Stores a longer delay before the process appends or delivers. A role that may only append leaves that to the nodes.
      *
-     * @throws StartRefusedException if the retention is too short, or the store cannot change a delay in a deploy
+     * @throws StartRefusedException if the store cannot change a delay in a deploy
      */
     public synchronized void declare(ChildSpec<?> child, Layout layout) {
         Duration stored =
@@ -76,7 +76,7 @@ public final class DelayRollout {
         } else if (!declared(child).equals(stored)) {
             try {
                 compare(delays, child);
-            } catch (StartRefusedException | StoreUnavailableException failure) {
+            } catch (StoreUnavailableException failure) {
                 throw failure;
             } catch (FanoutException denied) {
                 LOG.info(
@@ -102,18 +102,13 @@ public final class DelayRollout {
 
     private void review(DeclaredDelays source, ChildSpec<?> child, Duration stored, List<Node> alive) {
         Compared last = compared.get(child.name());
-        try {
-            if (!new Compared(declared(child), stored).equals(last)) {
-                if (last != null) {
-                    neededAt.put(child.name(), store.platform().nanoTime());
-                }
-                compare(source, child);
-            } else if (proposed.containsKey(child.name())) {
-                shorten(source, child.name(), stored, alive);
+        if (!new Compared(declared(child), stored).equals(last)) {
+            if (last != null) {
+                neededAt.put(child.name(), store.platform().nanoTime());
             }
-        } catch (StartRefusedException refused) {
-            compared.put(child.name(), new Compared(declared(child), stored));
-            LOG.error("child={} keeps delay={}: {}", child.name(), stored, refused.getMessage());
+            compare(source, child);
+        } else if (proposed.containsKey(child.name())) {
+            shorten(source, child.name(), stored, alive);
         }
     }
 

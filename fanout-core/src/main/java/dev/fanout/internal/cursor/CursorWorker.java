@@ -16,10 +16,8 @@ import dev.fanout.internal.upcast.UnknownRevisionException;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.ForgottenException;
 import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.engine.PeriodicWork;
-import java.util.List;
 
 /**
  * Delivers one partition to one child. It runs the {@link DeliveryLoop} while it holds the lease, and recovers from
@@ -117,11 +115,6 @@ public final class CursorWorker implements Worker, LogCache.CacheReader {
     /** Signals that {@link CursorContext#erasures()} has risen. */
     public void onErasure() {
         handle.signal();
-    }
-
-    /** Returns the records from a position on that this cursor can read only from the node's cache. */
-    public List<LogRecord> removedButCached(long position) {
-        return log.removedButCached(position);
     }
 
     /** Invalidates the cached state, which may be ahead of the store. The next step reloads it. */

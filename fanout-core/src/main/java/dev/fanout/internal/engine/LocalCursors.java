@@ -74,15 +74,8 @@ final class LocalCursors<T> {
                         context)
                 .createWorker(logCache, context.settings(), runnerReference);
         Worker delivery = withPeriodicWork(worker, childRuntime.periodicWork(), lease, child);
-        WorkerRunner workerRunner = node.runner(rebuilds.withBackfill(
-                delivery,
-                worker::removedButCached,
-                lease,
-                child,
-                childRuntime,
-                context,
-                runnerReference,
-                node.layout()));
+        WorkerRunner workerRunner = node.runner(
+                rebuilds.withBackfill(delivery, lease, child, childRuntime, context, runnerReference, node.layout()));
         runnerReference.workerRunner = workerRunner;
         // Register the worker before reading the flag, so that it cannot miss a change.
         cursors.put(lease.resource(), worker);

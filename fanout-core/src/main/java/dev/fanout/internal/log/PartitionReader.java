@@ -47,6 +47,7 @@ public final class PartitionReader {
     private volatile RecordSourceKind source;
     private @Nullable RecordId furthest;
     private @Nullable ReadAhead readAhead;
+    private volatile boolean started;
 
     /** A read on another thread, with the value of {@link LogCache#clearCount} before it. */
     private record ReadAhead(long position, long clearCount, BackgroundCall<Log.Slab> call) {}
@@ -149,16 +150,6 @@ public final class PartitionReader {
         }
     }
 
-    /** Returns the records from a position on that retention has removed, and that the cache still holds. */
-    public List<LogRecord> removedButCached(long position) {
-        if (logCache.cached(partition, position, 1).isEmpty()) {
-            return List.of();
-        }
-        RecordId stored = last(log.read(partition, position, 1, 1, Duration.ZERO));
-        long removed = stored == null ? 0 : stored.position() - position;
-        return logCache.cached(partition, position, (int) Math.min(removed, Integer.MAX_VALUE / 2));
-    }
-
     /** Returns whether the stored log has no due record from a position on. */
     public boolean endsAt(long position) {
         return readLog(position, 1, 1).records().isEmpty();
@@ -209,7 +200,23 @@ public final class PartitionReader {
         }
     }
 
+    /**
+     * Returns whether this reader would start with cached records that retention has removed. It MUST count those as lost: a
+     * backfill, possibly on another node, did not find them in the log and may have replayed later events already.
+     */
+    private boolean startsAtRemoved(long position) {
+        started = started
+                || source == RecordSourceKind.HISTORY
+                || logCache.cached(partition, position, 1).isEmpty()
+                || log.read(partition, position, 1, 1, Duration.ZERO).records().stream()
+                        .allMatch(stored -> stored.position() == position);
+        return !started;
+    }
+
     private Log.Slab readThroughCache(long position, int limit, int bytes) {
+        if (startsAtRemoved(position)) {
+            return readLog(position, limit, bytes);
+        }
         if (!delay.isZero()) {
             return due(position, limit, bytes);
         }

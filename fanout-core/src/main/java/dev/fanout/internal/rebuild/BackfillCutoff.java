@@ -13,7 +13,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.LongFunction;
 
 /**
  * Identifies the events in the history that the child had not received when the rebuild began. The backfill leaves
@@ -35,7 +34,6 @@ final class BackfillCutoff {
     private final List<UpstreamChild> upstream;
     private final StreamPartition partition;
     private final Attachment child;
-    private final LongFunction<List<LogRecord>> removedButCached;
     private final Map<StreamPartition, Long> seen = new HashMap<>();
     private final Map<Long, Long> versions = new HashMap<>();
     private final Map<Long, Long> received = new HashMap<>();
@@ -57,21 +55,18 @@ final class BackfillCutoff {
      * @param upstream the upstream children, from the root down
      * @param partition the partition being backfilled
      * @param child the attachment whose gates record what the child has received
-     * @param removedButCached returns the records from a position on that the cursor can read only from the node's cache
      */
     BackfillCutoff(
             History history,
             Cursors<?> cursors,
             List<UpstreamChild> upstream,
             StreamPartition partition,
-            Attachment child,
-            LongFunction<List<LogRecord>> removedButCached) {
+            Attachment child) {
         this.history = history;
         this.cursors = cursors;
         this.upstream = upstream;
         this.partition = partition;
         this.child = child;
-        this.removedButCached = removedButCached;
     }
 
     /** Restarts from the position of the child's cursor. */
@@ -120,12 +115,7 @@ final class BackfillCutoff {
         parkedUpstream.clear();
         upstream.forEach(parent -> findUnforwarded(parent, entities));
         add(history.unpublished(partition.stream()), versions);
-        long from = seen.getOrDefault(partition, 0L);
-        read(partition, from, versions);
-        // The cursor delivers these too. If the backfill replayed some of them, the others would follow out of order.
-        for (LogRecord record : removedButCached.apply(from)) {
-            versions.merge(record.entityNo(), record.event().version(), Math::min);
-        }
+        read(partition, seen.getOrDefault(partition, 0L), versions);
     }
 
     /** A parent does not forward an event again that it has forwarded ahead of its cursor, so its gates count. */

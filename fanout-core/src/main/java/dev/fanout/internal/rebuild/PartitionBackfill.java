@@ -23,7 +23,6 @@ import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.PartitionSet;
 import dev.fanout.spi.Layout.Rebuilding;
 import dev.fanout.spi.Lease;
-import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.ErasureEvidence;
@@ -32,7 +31,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -98,7 +96,6 @@ public final class PartitionBackfill<T> {
     PartitionBackfill(
             BackfillTarget backfillTarget,
             @Nullable OrderedHistory ordered,
-            LongFunction<List<LogRecord>> removedButCached,
             Store<T> store,
             ChildRuntime<T> childRuntime,
             CursorContext cursorContext,
@@ -121,7 +118,7 @@ public final class PartitionBackfill<T> {
                 history,
                 ordered,
                 backfillTarget,
-                backfillCutoff(backfillTarget, store, removedButCached),
+                backfillCutoff(backfillTarget, store),
                 compactionCheck,
                 evidence,
                 cursorContext.memoryBudget());
@@ -142,15 +139,13 @@ public final class PartitionBackfill<T> {
                 .createWorker(logCache, withFastRetries(cursorContext.settings()), handle, evidence::blames);
     }
 
-    private static BackfillCutoff backfillCutoff(
-            BackfillTarget backfillTarget, Store<?> store, LongFunction<List<LogRecord>> removedButCached) {
+    private static BackfillCutoff backfillCutoff(BackfillTarget backfillTarget, Store<?> store) {
         return new BackfillCutoff(
                 store.history(),
                 store.cursors(),
                 backfillTarget.upstream(),
                 backfillTarget.partition(),
-                backfillTarget.serving(),
-                removedButCached);
+                backfillTarget.serving());
     }
 
     private static Settings withFastRetries(Settings settings) {

@@ -9,12 +9,10 @@ import dev.fanout.internal.runtime.Worker;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Lease;
-import dev.fanout.spi.Limits;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Retention;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.PendingChanges;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
@@ -25,8 +23,8 @@ import java.util.function.Supplier;
  * Deletes log records that are older than their stream's retention. Runs on one node of the cluster.
  *
  * <p>Each step deletes a bounded batch from every partition, and the worker pauses once no batch was full. It never
- * contends with other workers, which do not lock the rows that it deletes. It also deletes records that a child has not
- * read, so that one child cannot make a stream grow forever. That child's cursor counts them as lost.
+ * contends with appends or deliveries, which do not lock the rows that it deletes. The store keeps the records that a child has
+ * not read, unless the child declares {@code dropBehind}. That child's cursor counts them as lost.
  *
  * <p>The cutoff derives from a database clock reading that was checked against this node's monotonic clock. The delete
  * statement MUST NOT read the clock again, because it may have jumped since. After a jump, nothing is deleted until
@@ -110,7 +108,7 @@ public final class RetentionWorker implements Worker {
         Layout known = layout.get();
         boolean more = false;
         for (Layout.Stream stream : known.streams()) {
-            Instant before = now.minus(effectiveRetention(stream, known));
+            Instant before = now.minus(known.retention(stream.no()));
             for (int partition = 0; partition < stream.partitions(); partition++) {
                 more |= remove(new StreamPartition(stream.no(), partition), before);
             }
@@ -123,16 +121,5 @@ public final class RetentionWorker implements Worker {
         Retention.Batch batch = retention.remove(lease, partition, from, before, settings.slabRecords());
         firstRetained.put(partition, batch.next());
         return batch.records() >= settings.slabRecords();
-    }
-
-    /** Returns the stream's retention, extended if a delayed child needs more. */
-    private static Duration effectiveRetention(Layout.Stream stream, Layout layout) {
-        Duration longest = layout.attachments().stream()
-                .filter(attachment -> attachment.stream() == stream.no())
-                .map(Layout.Attachment::delay)
-                .max(Duration::compareTo)
-                .orElse(Duration.ZERO);
-        Duration floor = longest.isZero() ? Duration.ZERO : longest.plus(Limits.BEYOND_DELAY);
-        return stream.retention().compareTo(floor) < 0 ? floor : stream.retention();
     }
 }

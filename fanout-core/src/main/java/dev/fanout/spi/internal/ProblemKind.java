@@ -72,7 +72,7 @@ public enum ProblemKind {
             throughput](projections.md#increase-throughput)."""),
     PAUSED(Rule.VARIES, """
             The child receives nothing, because it was paused.
-            Remedy: Run `fanout resume CHILD` before the retention removes its events."""),
+            Remedy: Run `fanout resume CHILD`."""),
     THROTTLED(Rule.RUNTIME_WARNING, """
             The child is late because of its [rate limit](rate-limits.md).
             Remedy: Accept the lag, or run `fanout rate set`."""),
@@ -95,8 +95,14 @@ public enum ProblemKind {
             Remedy: Fix the failure, even a line's foreign key to a later order, and rebuild the child. Declare `strictOrder` to
             prevent the warning, or `joins(false)` if the child joins nothing."""),
     RETENTION_NEAR(Rule.WARNING_BUT_UNHEALTHY, """
-            A child or queue instance is about to lose an unread event, which has used 80% of the retention.
-            Remedy: Let it catch up, or declare a longer [retention](children.md#retention) and restart a node."""),
+            A child or queue that declares `dropBehind` is about to lose an unread event, which has used 80% of the
+            [retention](children.md#retention).
+            Remedy: Let it catch up, or deploy it without `dropBehind`."""),
+    LOG_HELD(Rule.RUNTIME_WARNING, """
+            The log grows, because a child or queue instance has not read records that are older than the
+            [retention](children.md#retention). A handler that was removed without a detach does that too. Nothing is lost.
+            Remedy: Resume it or let it catch up. If it is obsolete, detach the child or remove the instance. If it may miss
+            events, declare `dropBehind`."""),
     HISTORY_HELD(Rule.RUNTIME_WARNING, """
             The history grows, because a rebuilding or lagging child has held back its [policy](history.md) for an
             hour.
@@ -121,7 +127,7 @@ public enum ProblemKind {
             A handler may use Hibernate without a tenant, because fanout's threads lack your thread-local one.
             Remedy: Define a [`DeliveryContext`](tenants.md#set-the-tenant-around-a-delivery) bean."""),
     LOST_RECORDS(Rule.ERROR_BUT_HEALTHY, """
-            The store lacks events, because retention or a manual deletion removed them before the child read them.
+            The store lacks events, because they expired under `dropBehind` or were deleted before the child read them.
             Remedy: Run `fanout rebuild CHILD`."""),
     NEEDS_REBUILD(Rule.ERROR_BUT_HEALTHY, """
             The store is incomplete or wrong, [for example](rebuild.md#when-a-child-needs-a-rebuild) after a
@@ -210,7 +216,7 @@ public enum ProblemKind {
             An instance lacks events, because its filter function fails.
             Remedy: Fix the function, and requeue what it parked."""),
     QUEUE_LOST_RECORDS(Rule.ERROR_BUT_HEALTHY, """
-            An instance missed events, because retention removed them before it read them.
+            An instance missed events, because they expired under `dropBehind` before it read them.
             Remedy: Repair what its consumer missed. Then run `fanout resolve queue_lost_records QUEUE`."""),
     IGNORED_TENANT(Rule.ERROR_BUT_HEALTHY, """
             A `@FanoutConsumer` without `tenant` missed another tenant's event.

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -172,6 +173,21 @@ class RetentionWorkerTest {
             long removed = Math.min(limit, old);
             old -= removed;
             return new Batch(removed, from + removed);
+        }
+
+        @Override
+        public void storeDropBehind(Map<Integer, Boolean> declared) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public Set<Integer> dropping() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public List<Holder> holders(int stream, Instant before) {
+            throw new UnsupportedOperationException();
         }
     }
 

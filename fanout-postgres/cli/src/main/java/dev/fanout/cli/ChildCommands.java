@@ -32,12 +32,7 @@ final class ChildCommands {
         public Exit run(Session session) {
             session.requireAttached(child);
             boolean changed = session.fanout().children().pause(child);
-            return report(
-                    session,
-                    child,
-                    "paused",
-                    changed,
-                    " Resume it within its stream's retention: " + session.command("resume", child));
+            return report(session, child, "paused", changed, " To resume it: " + session.command("resume", child));
         }
     }
 

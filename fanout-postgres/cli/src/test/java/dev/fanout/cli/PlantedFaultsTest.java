@@ -291,6 +291,11 @@ class PlantedFaultsTest {
 
     @Test
     void retention_near_for_a_saturated_instance() throws Exception {
+        node.children()
+                .attach(ChildSpec.<Connection>named("hooks")
+                        .of("assets")
+                        .queue()
+                        .dropBehind());
         Queue queue = node.queue("hooks");
         queue.register(InstanceSpec.of("billing").depthLimit(1).fromBeginning());
         append("a");
@@ -331,7 +336,29 @@ class PlantedFaultsTest {
     }
 
     @Test
+    void log_held() throws Exception {
+        node.children().pause("search");
+        eventually(() -> node.inspect().nodes().stream()
+                .noneMatch(running -> running.leases().contains("child/search/0")));
+        append("a");
+        eventually(() -> database.number("select count(*) from fanout.log") == 2);
+        database.execute("update fanout.log set committed_at = committed_at - interval '11 days'");
+
+        assertThat(Run.of(Run.environment(database), "status").exits(2).out())
+                .contains("search keeps 1 unread record of stream assets beyond the retention");
+        eventually(() -> overview().contains("beyond the retention"));
+
+        Run.of(Run.environment(database), "resume", "search").exits(0);
+        assertClears();
+    }
+
+    @Test
     void retention_near() throws Exception {
+        node.children()
+                .attach(ChildSpec.<Connection>named("search")
+                        .of("assets")
+                        .projection(search)
+                        .dropBehind());
         node.children().pause("search");
         eventually(() -> node.inspect().nodes().stream()
                 .noneMatch(running -> running.leases().contains("child/search/0")));

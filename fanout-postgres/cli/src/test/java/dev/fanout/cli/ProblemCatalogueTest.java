@@ -38,7 +38,7 @@ class ProblemCatalogueTest {
     void every_kind_is_advice_unless_it_is_a_known_state_at_run_time() {
         String counted = """
                 no_nodes dead_node relay_stuck relay_late listen_down unowned store_down stuck late paused throttled
-                parked_events order_not_strict retention_near history_held erasure_unhandled lost_records needs_rebuild late_start
+                parked_events order_not_strict retention_near log_held history_held erasure_unhandled lost_records needs_rebuild late_start
                 tables_emptied data_lost store_emptied foreign_version store_unchecked rebuilding rebuild_failing
                 backfill_waiting rebuild_stalled rebuild_incomplete switch_blocked dead_queue_items unconsumed_queue queue_items_stalled
                 queue_instances_failing queue_handler_hanging queue_filter_failing queue_lost_records ignored_tenant items_skipped

@@ -99,6 +99,7 @@ class SeveritySurfacesTest {
         }
         open(withSearch());
         database.execute("update fanout.log set committed_at = committed_at - interval '9 days'");
+        database.execute("update fanout.attachment set drop_behind = true");
         assertListed(Severity.WARNING, "search", List.of("retention_near"));
 
         database.execute("delete from fanout.log where position = 0");

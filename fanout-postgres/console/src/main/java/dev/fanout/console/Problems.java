@@ -64,7 +64,7 @@ final class Problems {
                     "queue_filter_failing",
                     "queue_instances_failing" -> "Failing";
             case "queue_items_stalled", "queue_handler_hanging", "rebuild_stalled" -> "Stalled";
-            case "retention_near" -> "Retention";
+            case "retention_near", "log_held" -> "Retention";
             case "paused" -> "Paused";
             case "throttled" -> "Throttled";
             case "unconsumed_queue" -> "No consumer";
@@ -142,6 +142,7 @@ final class Problems {
                     "store_down",
                     "handler_failing",
                     "retention_near",
+                    "log_held",
                     "paused",
                     "stuck",
                     "late",

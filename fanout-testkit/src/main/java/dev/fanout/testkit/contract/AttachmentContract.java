@@ -200,15 +200,6 @@ abstract class AttachmentContract<T> extends AttachmentFixture<T> {
     }
 
     @Test
-    void a_delay_beyond_the_retention_is_refused_with_the_rule() {
-        Declaration.Child late = new Declaration.Child(
-                "late", "assets", "PLAIN", null, Duration.ofDays(7), null, false, "00000000000000c1");
-        assertThatThrownBy(() -> attachments.attach(late))
-                .isInstanceOf(StartRefusedException.class)
-                .hasMessageContainingAll("assets", "late", "PT168H", "PT169H");
-    }
-
-    @Test
     void a_stream_that_is_not_stored_is_refused() {
         assertThatThrownBy(() -> attachments.attach(child("lost", "nowhere", false)))
                 .isInstanceOf(StartRefusedException.class)

@@ -319,7 +319,7 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
         long instanceNo = registerAndEnqueue(InstanceSpec.of("slow"));
         claims.hold(claim(instanceNo, 1), FAILED);
         Instant later = store.retention().now().plus(Duration.ofHours(1));
-        store.retention().remove(take("retention"), assets(0), 0, later, 100);
+        removeUnread(take("retention"), assets(0), 0, later, 100);
         store.history().prune(later, 0, 100);
         assertThat(claims.depths(QUEUE, TENANT, Optional.of("slow"), 1).get(0).items())
                 .isEqualTo(9);

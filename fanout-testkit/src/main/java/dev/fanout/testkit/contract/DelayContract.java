@@ -142,17 +142,7 @@ abstract class DelayContract<T> extends StoreFixture<T> {
     }
 
     @Test
-    void a_delay_beyond_the_retention_or_for_an_unknown_child_changes_nothing() {
-        assertThatThrownBy(() -> store.attachments().delay("search", Duration.ofDays(7)))
-                .isInstanceOf(StartRefusedException.class)
-                .hasMessageContainingAll("assets", "search", "PT168H", "PT169H");
-        assertThat(store.leases()
-                        .survey()
-                        .layout()
-                        .attachment("search")
-                        .orElseThrow()
-                        .delay())
-                .isZero();
+    void a_delay_for_an_unknown_child_changes_nothing() {
         assertThat(store.attachments().delay("unknown", DAY)).isFalse();
         store.attachments().detach("search");
         assertThat(store.attachments().delay("search", DAY)).isFalse();

@@ -189,8 +189,7 @@ abstract class EntityHistoryContract<T> extends StoreFixture<T> {
 
     /** Removes every record but the last of each partition. */
     private void emptyLogs() {
-        List.of(assets(0), assets(1), audit())
-                .forEach(partition -> store.retention().remove(lease, partition, 0, later, 100));
+        List.of(assets(0), assets(1), audit()).forEach(partition -> removeUnread(lease, partition, 0, later, 100));
     }
 
     private List<Long> stored(String id) {

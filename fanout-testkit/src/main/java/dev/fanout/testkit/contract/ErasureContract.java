@@ -131,8 +131,7 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
     @Test
     void a_stream_that_only_pruned_events_reached_gets_the_tombstone() throws Exception {
         appended(AppendBuilder.to("a").event());
-        store.retention()
-                .remove(take("retention"), assets(0), 0, store.retention().now().plus(GRACE), 100);
+        removeUnread(take("retention"), assets(0), 0, store.retention().now().plus(GRACE), 100);
         store.history().prune(store.retention().now().plus(GRACE), 0, 100);
         assertThat(store.log().event(A, 3)).isEmpty();
 

@@ -75,7 +75,7 @@ abstract class HistoryPolicyContract<T> extends QueueFixture<T> {
     void events_stay_while_the_log_holds_them_or_a_child_has_not_read_them() {
         assertThat(policies.summarizeLogs()).isFalse();
         assertThat(prune(latest).events()).isZero();
-        store.retention().remove(retention, assets(0), 0, later, 100);
+        removeUnread(retention, assets(0), 0, later, 100);
 
         assertThat(prune(latest)).isEqualTo(new Batch(0, 0, false, Set.of("search", "table", QUEUE)));
     }
@@ -171,6 +171,6 @@ abstract class HistoryPolicyContract<T> extends QueueFixture<T> {
                         new Parking(List.of(), List.of(), List.of()),
                         List.of(),
                         Optional.empty()));
-        store.retention().remove(retention, assets(0), 0, later, 100);
+        removeUnread(retention, assets(0), 0, later, 100);
     }
 }

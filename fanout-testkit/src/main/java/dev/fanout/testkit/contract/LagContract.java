@@ -98,7 +98,7 @@ abstract class LagContract<T> extends RebuildFixture<T> {
         publishThree();
         assertThat(store.distances().read().historyFrom()).isEmpty();
         Instant later = store.retention().now().plus(Duration.ofHours(1));
-        store.retention().remove(take("retention"), assets(0), 0, later, 10);
+        removeUnread(take("retention"), assets(0), 0, later, 10);
         assertThat(store.history().prune(later, 0, 10).events()).isEqualTo(2);
         assertThat(store.distances().read().historyFrom())
                 .isPresent()
@@ -126,7 +126,7 @@ abstract class LagContract<T> extends RebuildFixture<T> {
                 "later", "assets", later.kind(), null, Duration.ofHours(1), null, true, later.epoch()));
         publishThree();
         Instant soon = store.retention().now().plus(Duration.ofHours(1));
-        store.retention().remove(take("retention"), assets(0), 0, soon, 10);
+        removeUnread(take("retention"), assets(0), 0, soon, 10);
 
         assertThat(place("later", 0).due()).isEqualTo(2);
     }

@@ -139,7 +139,7 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
         appended(AppendBuilder.to("b").event(route(assets(0))));
         placed(new PollBuilder(takeLane()));
         Instant later = store.retention().now().plus(Duration.ofHours(1));
-        store.retention().remove(take("retention"), assets(0), 0, later, 100);
+        removeUnread(take("retention"), assets(0), 0, later, 100);
 
         store.history().prune(later, 0, 100);
         assertThat(events(a, 10, 1_000))

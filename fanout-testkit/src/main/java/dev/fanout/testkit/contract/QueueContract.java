@@ -128,7 +128,7 @@ abstract class QueueContract<T> extends StoreFixture<T> {
         register(InstanceSpec.of("a"));
         store.cursors().advance(checkpoint(4, items(stored("a").no(), 1)));
         Instant later = store.retention().now().plus(Duration.ofHours(1));
-        store.retention().remove(take("retention"), assets(0), 0, later, 10);
+        removeUnread(take("retention"), assets(0), 0, later, 10);
         assertThat(store.history().prune(later, 0, 10).events()).as("before it").isEqualTo(1);
 
         Claims claims = store.claims();
@@ -251,8 +251,7 @@ abstract class QueueContract<T> extends StoreFixture<T> {
     void a_start_time_before_removed_records_is_refused_and_nothing_is_stored() {
         List<LogRecord> records = read(assets(0));
         Lease retentionLease = take("retention");
-        store.retention()
-                .remove(retentionLease, assets(0), 0, store.retention().now().plus(Duration.ofHours(1)), 2);
+        removeUnread(retentionLease, assets(0), 0, store.retention().now().plus(Duration.ofHours(1)), 2);
         Instant first = records.get(0).committedAt();
 
         assertThatThrownBy(() ->
@@ -291,8 +290,7 @@ abstract class QueueContract<T> extends StoreFixture<T> {
         store.cursors().advance(checkpoint(0, new Enqueued(items(slow, 0).items(), List.of(current), Set.of())));
 
         Lease retentionLease = take("retention");
-        store.retention()
-                .remove(retentionLease, assets(0), 0, store.retention().now().plus(Duration.ofHours(1)), 2);
+        removeUnread(retentionLease, assets(0), 0, store.retention().now().plus(Duration.ofHours(1)), 2);
         assertThat(read(assets(0))).extracting(LogRecord::position).containsExactly(2L, 3L);
         assertThat(queues.behind(queue, 0)).containsExactly(current);
         for (int again = 0; again < 2; again++) {
@@ -338,8 +336,8 @@ abstract class QueueContract<T> extends StoreFixture<T> {
     private void removeAllButTheLast() {
         Lease retentionLease = take("retention");
         Instant later = store.retention().now().plus(Duration.ofHours(1));
-        store.retention().remove(retentionLease, assets(0), 0, later, 10);
-        store.retention().remove(retentionLease, assets(0), 3, later, 10);
+        removeUnread(retentionLease, assets(0), 0, later, 10);
+        removeUnread(retentionLease, assets(0), 3, later, 10);
         assertThat(read(assets(0))).extracting(LogRecord::position).containsExactly(3L);
     }
 

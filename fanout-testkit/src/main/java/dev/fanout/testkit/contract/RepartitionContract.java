@@ -367,8 +367,7 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
     }
 
     private void expire(Lease retention, int partition) {
-        store.retention()
-                .remove(retention, assets(partition), 0, store.retention().now().plus(Duration.ofHours(1)), 100);
+        removeUnread(retention, assets(partition), 0, store.retention().now().plus(Duration.ofHours(1)), 100);
     }
 
     /** Attaches a child from the beginning, and returns its positions in some partitions. */

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.Settings;
-import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
 import dev.fanout.spi.Declaration;
 import dev.fanout.spi.FencedException;
@@ -17,6 +16,7 @@ import dev.fanout.spi.Retention.Batch;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -34,6 +34,7 @@ abstract class RetentionContract<T> extends StoreFixture<T> {
         retention = store.retention();
         lane = takeLane();
         retentionLease = take("retention");
+        dropBehind();
     }
 
     @Test
@@ -107,16 +108,52 @@ abstract class RetentionContract<T> extends StoreFixture<T> {
     }
 
     @Test
-    void a_retention_below_the_longest_delay_and_an_hour_is_refused_and_not_stored() throws Exception {
+    void a_delay_extends_a_shorter_retention() throws Exception {
         store.attachments()
                 .attach(new Declaration.Child(
-                        "late", "assets", "PLAIN", null, Duration.ofDays(3), null, false, "00000000000000d1"));
+                        "late", "assets", "PLAIN", null, Duration.ofDays(30), null, false, "00000000000000d1"));
+        open(ASSETS.retention(Duration.ofDays(3)), Settings.defaults());
 
-        assertThatThrownBy(() -> open(ASSETS.retention(Duration.ofDays(3)), Settings.defaults()))
-                .isInstanceOf(StartRefusedException.class)
-                .hasMessageContainingAll("assets", "late", "PT72H", "PT73H");
-        assertThat(kept()).isEqualTo(Duration.ofDays(7));
-        open(ASSETS.retention(Duration.ofDays(3).plus(HOUR)), Settings.defaults());
+        assertThat(kept()).isEqualTo(Duration.ofDays(3));
+        assertThat(store.leases().survey().layout().retention(assets(0).stream()))
+                .isEqualTo(Duration.ofDays(30).plus(HOUR));
+    }
+
+    @Test
+    void a_child_holds_its_unread_records_until_it_drops_them_or_is_detached() throws Exception {
+        publish(2);
+        store.attachments().attach(new Declaration.Child("mail", "assets", "PLAIN", false, "00000000000000d1"));
+        store.attachments().pause("mail", true);
+        int mail = store.leases()
+                .survey()
+                .layout()
+                .attachment("mail")
+                .orElseThrow()
+                .no();
+        publish(4);
+        Instant before = retention.now().plus(HOUR);
+
+        assertThat(retention.remove(retentionLease, assets(0), 0, before, 100)).isEqualTo(new Batch(2, 2));
+        assertThat(retention.remove(retentionLease, assets(0), 2, before, 100)).isEqualTo(new Batch(0, 2));
+        assertThat(retention.dropping())
+                .doesNotContain(mail)
+                .contains(child("search").no());
+        assertThat(retention.holders(assets(0).stream(), before))
+                .containsExactly(new Retention.Holder(mail, null, null, 4));
+        assertThat(retention.holders(assets(0).stream(), before.minus(HOUR).minus(HOUR)))
+                .isEmpty();
+
+        retention.storeDropBehind(Map.of(mail, true));
+        assertThat(retention.holders(assets(0).stream(), before)).isEmpty();
+        assertThat(retention.remove(retentionLease, assets(0), 2, before, 1)).isEqualTo(new Batch(1, 3));
+
+        retention.storeDropBehind(Map.of(mail, false));
+        assertThat(retention.remove(retentionLease, assets(0), 3, before, 100)).isEqualTo(new Batch(0, 3));
+        assertThat(retention.holders(assets(0).stream(), before))
+                .containsExactly(new Retention.Holder(mail, null, null, 3));
+
+        store.attachments().detach("mail");
+        assertThat(retention.remove(retentionLease, assets(0), 3, before, 100)).isEqualTo(new Batch(2, 5));
     }
 
     private void open(StreamSpec assets, Settings settings) throws Exception {

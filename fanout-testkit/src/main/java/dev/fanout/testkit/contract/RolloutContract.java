@@ -2,12 +2,10 @@
 package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import dev.fanout.Rebuild;
 import dev.fanout.Settings;
-import dev.fanout.StartRefusedException;
 import dev.fanout.spi.Declaration;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Lease;
@@ -128,15 +126,6 @@ abstract class RolloutContract<T> extends AttachmentFixture<T> {
 
         assertThat(delays().adoptDelay("search", HOUR, HOUR)).isTrue();
         assertThat(delays().storedDelay("search")).contains(new StoredDelay(HOUR, null));
-    }
-
-    @Test
-    void a_delay_beyond_the_retention_is_refused() {
-        DeclaredDelays delays = delays();
-
-        assertThatThrownBy(() -> delays.adoptDelay("search", Duration.ZERO, Duration.ofDays(365)))
-                .isInstanceOf(StartRefusedException.class);
-        assertThat(delays.storedDelay("search")).contains(new StoredDelay(Duration.ZERO, null));
     }
 
     @Test

@@ -14,9 +14,11 @@ import dev.fanout.spi.Leases;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Outbox.Placed;
 import dev.fanout.spi.Outbox.Publication;
+import dev.fanout.spi.Retention;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -26,6 +28,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
@@ -86,6 +89,19 @@ abstract class StoreFixture<T> {
 
     static Route route(StreamPartition to) {
         return new Route(PollBuilder.LANE, to.stream(), to.partition());
+    }
+
+    /** Declares {@code dropBehind} for every attached child. */
+    void dropBehind() {
+        store.retention()
+                .storeDropBehind(store.leases().survey().layout().attachments().stream()
+                        .collect(Collectors.toMap(Layout.Attachment::no, child -> true)));
+    }
+
+    /** Removes expired records, whether or not the children have read them. */
+    Retention.Batch removeUnread(Lease lease, StreamPartition partition, long from, Instant before, int limit) {
+        dropBehind();
+        return store.retention().remove(lease, partition, from, before, limit);
     }
 
     Layout.Attachment child(String name) {

@@ -163,8 +163,7 @@ abstract class TenantContract<T> extends StoreFixture<T> {
     }
 
     private void removeAll(Lease retentionLease) {
-        store.retention()
-                .remove(retentionLease, orders(), 0, store.retention().now().plus(Duration.ofHours(1)), 100);
+        removeUnread(retentionLease, orders(), 0, store.retention().now().plus(Duration.ofHours(1)), 100);
     }
 
     @Test

@@ -15,7 +15,6 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Layout.Stream;
 import dev.fanout.spi.Limits;
-import dev.fanout.spi.internal.DeclaredDelays;
 import dev.fanout.spi.internal.DeclaredDelays.StoredDelay;
 import dev.fanout.spi.internal.Inclusions;
 import java.time.Duration;
@@ -45,6 +44,8 @@ final class LayoutTable {
     private final Map<Integer, Boolean> missed = new TreeMap<>();
     /** The attachments whose need for a rebuild an operator has accepted. */
     private final Map<Integer, Boolean> acceptedLosses = new TreeMap<>();
+    /** Whether an attachment declares {@code dropBehind}, by its number. */
+    private final Map<Integer, Boolean> dropBehind = new TreeMap<>();
     /** The sealed partition set that an attachment reads, by attachment number. */
     private final Map<Integer, Integer> barriers = new TreeMap<>();
     /** The timeline in which each incarnation began. */
@@ -153,7 +154,6 @@ final class LayoutTable {
         declaration.children().forEach(child -> open(child).ifPresent(added::add));
         declaration.children().forEach(this::reserveFormerName);
         layout().checkNumberOfChildren();
-        layout().attachments().forEach(this::checkRetention);
         return added;
     }
 
@@ -165,9 +165,7 @@ final class LayoutTable {
         if (known != null) {
             check(known, spec);
             entityTypes.addAll(known.entityTypes());
-            retention = retention == null || DeclaredDelays.keepsRetention(spec, declaration, layout())
-                    ? known.retention()
-                    : retention;
+            retention = retention == null ? known.retention() : retention;
         } else if (retention == null) {
             retention = settings.streamRetention();
         }
@@ -222,7 +220,6 @@ final class LayoutTable {
 
     private Attachment add(Declaration.Child child) {
         Stream stream = streamOf(child, child.stream());
-        Limits.checkRetention(stream.name(), stream.retention(), child.name(), child.delay());
         Limits.checkChildren(stream.name(), 1 + attached(stream));
         Stored before = children.get(child.name());
         Attachment attachment = new Attachment(
@@ -253,6 +250,7 @@ final class LayoutTable {
     /** Gives an attached child a new attachment number and epoch for a backfill. */
     Attachment renew(Attachment child, String epoch) {
         Attachment renewed = AttachmentCopies.renewed(child, attachmentNo(), child.child(), child.generation(), epoch);
+        storeDropBehind(renewed.no(), dropsBehind(child));
         change(child.child(), stored -> new Stored(renewed, stored.state(), true));
         return renewed;
     }
@@ -281,6 +279,14 @@ final class LayoutTable {
         undoLog.put(children, old.child(), with(served, serving));
     }
 
+    void storeDropBehind(int attachment, boolean declared) {
+        undoLog.put(dropBehind, attachment, declared);
+    }
+
+    boolean dropsBehind(Attachment child) {
+        return dropBehind.getOrDefault(child.no(), false);
+    }
+
     void acceptLoss(Attachment child) {
         undoLog.put(acceptedLosses, child.no(), true);
     }
@@ -302,11 +308,6 @@ final class LayoutTable {
         return layout().attachments().stream()
                 .filter(attachment -> attachment.stream() == stream.no())
                 .count();
-    }
-
-    private void checkRetention(Attachment attachment) {
-        Stream stream = stream(attachment.stream()).orElseThrow();
-        Limits.checkRetention(stream.name(), stream.retention(), attachment.child(), attachment.delay());
     }
 
     private OptionalInt target(Declaration.Child child) {
@@ -455,12 +456,8 @@ final class LayoutTable {
     /** Sets a delay, and ends any override. */
     boolean adoptDelay(String child, Duration delay) {
         undoLog.remove(replacedDelays, child);
-        boolean changed = attached(child)
+        return attached(child)
                 && change(child, stored -> with(stored, AttachmentCopies.delayed(stored.attachment(), delay)));
-        if (changed) {
-            checkRetention(child(child).orElseThrow().attachment());
-        }
-        return changed;
     }
 
     /** Marks a child, and all children downstream of it, as needing a rebuild. */

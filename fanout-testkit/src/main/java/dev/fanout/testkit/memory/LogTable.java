@@ -176,12 +176,13 @@ final class LogTable {
         return some;
     }
 
-    /** Deletes the oldest records, stopping at the first that is too recent. Always keeps the last record. */
-    long removeOld(StreamPartition at, Instant before, int limit) {
+    /** Deletes the oldest records, stopping at the first that is held or too recent. Always keeps the last record. */
+    long removeOld(StreamPartition at, Instant before, long held, int limit) {
         NavigableMap<Long, LogRow> rows = partition(at);
         long removed = 0;
         while (removed < limit
                 && rows.size() > 1
+                && rows.firstKey() < held
                 && rows.firstEntry().getValue().committedAt().isBefore(before)) {
             tenants.remove(at.stream(), rows.firstEntry().getValue());
             removed += undoLog.remove(rows, rows.firstKey());

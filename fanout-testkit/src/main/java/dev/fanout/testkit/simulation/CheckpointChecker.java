@@ -11,13 +11,16 @@ import dev.fanout.testkit.simulation.AttachmentModel.PartitionModel;
 import dev.fanout.testkit.simulation.PartitionLog.Entry;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.function.Predicate;
 
 /** Checks the invariants of a committed cursor checkpoint. */
 final class CheckpointChecker {
 
     private final ViolationReporter violations;
+    private final Predicate<Child> mayLose;
 
-    CheckpointChecker(ViolationReporter violations) {
+    CheckpointChecker(ViolationReporter violations, Predicate<Child> mayLose) {
+        this.mayLose = mayLose;
         this.violations = violations;
     }
 
@@ -137,6 +140,9 @@ final class CheckpointChecker {
         Counts now = checkpoint.to().counts();
         Counts added = AttachmentModel.addedCounts(checkpoint);
         PartitionModel partitionModel = attached.partition(checkpoint.partition());
+        if (added.lost() > 0 && !mayLose.test(attached.child)) {
+            violations.violated(Invariant.UNREAD_KEPT, label + " lost " + added.lost() + " records");
+        }
         if (added.lost() < missing || added.lost() > countRemoved(checkpoint, partitionModel)) {
             violations.violated(
                     Invariant.LOSS_COUNTED,

@@ -165,7 +165,8 @@ final class FaultInjector {
                 .ifPresent(node ->
                         context.tryRequest(() -> node.fanout().children().pause(name)));
         context.schedule(
-                randomSeconds(5),
+                // A long pause outlasts the short retention, and several passes of its worker.
+                randomSeconds(context.options().has(Fault.RETENTION) ? 20 : 5),
                 () -> context.tryRequest(
                         () -> cluster.appendOnlyNode().fanout().children().resume(name)));
     }

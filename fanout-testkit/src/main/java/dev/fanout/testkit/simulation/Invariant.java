@@ -46,6 +46,8 @@ public enum Invariant {
     DELAY("a delayed record is never delivered early"),
     /** Every record that was skipped is counted. */
     LOSS_COUNTED("every record deleted before delivery is counted as lost"),
+    /** Retention removes an unread record only for a child that declares {@code dropBehind}. */
+    UNREAD_KEPT("a child without dropBehind loses no record to retention"),
     /** Every redelivery has an observed cause. */
     CAUSE("an acknowledged event is redelivered only after a failure or a change of owner"),
     /** Only failed events are parked, and each is eventually applied, filtered or discarded on request. */

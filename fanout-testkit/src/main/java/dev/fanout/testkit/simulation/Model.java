@@ -67,7 +67,8 @@ final class Model {
             LongSupplier now,
             Trace trace,
             MemoryDatabase database,
-            Predicate<Entry> isPruned) {
+            Predicate<Entry> isPruned,
+            Predicate<Child> mayLose) {
         this.violations = violations;
         this.clock = clock;
         this.trace = trace;
@@ -78,7 +79,7 @@ final class Model {
         this.pending = new PendingPublications(violations);
         this.effects = new TransactionalEffects(database, violations);
         this.deliveries = new DeliveryChecker(violations, leaseModel, clock, isPruned);
-        this.checkpoints = new CheckpointChecker(violations);
+        this.checkpoints = new CheckpointChecker(violations, mayLose);
     }
 
     // Application commits

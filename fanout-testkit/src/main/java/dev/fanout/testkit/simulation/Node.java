@@ -99,6 +99,7 @@ final class Node {
         spec = child.fromBeginning() ? spec.fromBeginning() : spec;
         spec = child.evenOnly() && !child.equals(Child.REFILTERED) ? spec.filter(Filter.type(Child.EVEN)) : spec;
         spec = child.equals(Child.QUEUE) && context.options().backsOffByInstance() ? spec.backOffByInstance() : spec;
+        spec = context.options().dropsBehind(child) ? spec.dropBehind() : spec;
         spec = child.latestOnly() ? spec.latestOnly() : spec;
         spec = child.hasTransactionPerEvent() ? spec.transactionPerEvent() : spec;
         for (FeatureWorkload workload : context.workloads()) {

@@ -166,6 +166,21 @@ public record Options(
     }
 
     /** Selects the children. Omits delayed children if records are retained for only seconds. */
+    /** Returns whether a child declares {@code dropBehind}: in turn all, none and some do. It consumes no random number. */
+    boolean dropsBehind(Child child) {
+        return has(Fault.RETENTION)
+                && switch (Math.floorMod(seed, 3)) {
+                    case 0 -> true;
+                    case 1 -> false;
+                    default -> Math.floorMod(seed + child.name().hashCode(), 2) == 0;
+                };
+    }
+
+    /** Returns whether records can be removed before a child has read them. */
+    boolean mayLose(Child child) {
+        return has(Fault.HOLES) || dropsBehind(child);
+    }
+
     private static List<String> children(Random random, boolean twoStreams, boolean shortRetention) {
         List<String> drawn = new ArrayList<>();
         for (Child child : Child.ALL) {

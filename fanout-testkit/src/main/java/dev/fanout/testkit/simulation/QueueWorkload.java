@@ -118,8 +118,7 @@ final class QueueWorkload {
             return;
         }
         liftDepthLimits();
-        boolean mayMiss =
-                context.options().has(Fault.RETENTION) || context.options().has(Fault.HOLES);
+        boolean mayMiss = context.options().mayLose(Child.QUEUE);
         long deadline = context.now() + (mayMiss ? Duration.ofSeconds(10) : TIME_LIMIT).toNanos();
         while (!missing().isEmpty() && context.now() < deadline) {
             store.leases()

@@ -406,6 +406,21 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
             }
             return batch;
         }
+
+        @Override
+        public void storeDropBehind(Map<Integer, Boolean> declared) {
+            retention.storeDropBehind(declared);
+        }
+
+        @Override
+        public Set<Integer> dropping() {
+            return retention.dropping();
+        }
+
+        @Override
+        public List<Holder> holders(int stream, Instant before) {
+            return retention.holders(stream, before);
+        }
     }
 
     private final class RecordingLeases implements Leases {

@@ -65,8 +65,14 @@ final class SimulationContext implements ViolationReporter {
         this.random = new Random(options.seed());
         this.clock = new DatabaseClock(this::now);
         this.database = MemoryDatabase.create(clock);
-        this.model =
-                new Model(this, clock, this::now, trace, database, entry -> isPruned(entry.entity(), entry.version()));
+        this.model = new Model(
+                this,
+                clock,
+                this::now,
+                trace,
+                database,
+                entry -> isPruned(entry.entity(), entry.version()),
+                options::mayLose);
         this.queueChecker = new QueueChecker(this, model, clock);
         this.workloads = FeatureWorkload.selected(this);
         if (lists != null) {

@@ -10,6 +10,7 @@ import dev.fanout.spi.Distances;
 import dev.fanout.spi.Erasures;
 import dev.fanout.spi.History;
 import dev.fanout.spi.Layout;
+import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases;
 import dev.fanout.spi.Log;
 import dev.fanout.spi.Outbox;
@@ -18,6 +19,7 @@ import dev.fanout.spi.Queues;
 import dev.fanout.spi.RebuildRequests;
 import dev.fanout.spi.Repartitioning;
 import dev.fanout.spi.Retention;
+import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.Tenants;
 import dev.fanout.spi.Wakes;
 import dev.fanout.spi.internal.AddedRoutes;
@@ -29,8 +31,11 @@ import dev.fanout.spi.internal.SelectiveClaims;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.spi.ForwardingStore;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Routes a node's store calls through a connection that can fail. Appends use the application's own connections. */
 final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
@@ -197,7 +202,37 @@ final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
 
     @Override
     public Retention retention() {
-        return route(Retention.class, store.retention());
+        Retention reliable = store.retention();
+        Retention unreliable = route(Retention.class, reliable);
+        return new Retention() {
+            @Override
+            public Instant now() {
+                return unreliable.now();
+            }
+
+            @Override
+            public Batch remove(Lease lease, StreamPartition partition, long from, Instant before, int limit) {
+                return unreliable.remove(lease, partition, from, before, limit);
+            }
+
+            /** Every node calls this. Without a short retention it would only change the runs of pinned seeds. */
+            @Override
+            public void storeDropBehind(Map<Integer, Boolean> declared) {
+                if (connection.context().options().has(Fault.RETENTION)) {
+                    unreliable.storeDropBehind(declared);
+                }
+            }
+
+            @Override
+            public Set<Integer> dropping() {
+                return reliable.dropping();
+            }
+
+            @Override
+            public List<Holder> holders(int stream, Instant before) {
+                return reliable.holders(stream, before);
+            }
+        };
     }
 
     @Override

@@ -43,7 +43,8 @@ final class ChildChecks {
             Duration age,
             Duration delay,
             Duration retention,
-            boolean overtaken) {}
+            boolean overtaken,
+            boolean drops) {}
 
     void checkNodes(Report report) throws SQLException {
         List<Observed<Candidate>> silent = observeSilent();
@@ -114,7 +115,8 @@ final class ChildChecks {
                         Database.seconds(row, "seconds"),
                         Database.seconds(row, "delay_seconds"),
                         Database.seconds(row, "retention_seconds"),
-                        row.getBoolean("overtaken")));
+                        row.getBoolean("overtaken"),
+                        row.getBoolean("drops")));
         for (Unread unread : children) {
             String subject = (unread.instance() ? "An instance of queue " : "Child ") + unread.child();
             if (unread.overtaken()) {
@@ -124,7 +126,7 @@ final class ChildChecks {
                         "Let it run again, and then replay the history:",
                         nextStep(unread, report),
                         report.command("rebuild", unread.child()));
-            } else if (isClose(unread)) {
+            } else if (unread.drops() && isClose(unread)) {
                 report.add(
                         severity(ProblemKind.RETENTION_NEAR),
                         subject + " has an unread record that is " + Report.format(unread.age()) + " old, and stream "

@@ -115,7 +115,7 @@ final class ProblemChecks {
         return ProblemKind.of(problem.kind())
                 .map(kind -> switch (kind) {
                     case UNOWNED -> Check.CHILD_NOT_RUN;
-                    case RETENTION_NEAR, LOST_RECORDS, QUEUE_LOST_RECORDS -> Check.RETENTION;
+                    case RETENTION_NEAR, LOG_HELD, LOST_RECORDS, QUEUE_LOST_RECORDS -> Check.RETENTION;
                     default -> kind.id().startsWith("document_") ? Check.DOCUMENTS : Check.STATUS;
                 })
                 .orElse(Check.STATUS);

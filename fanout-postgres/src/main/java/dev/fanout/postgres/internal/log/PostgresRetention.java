@@ -16,6 +16,9 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 
 /** Deletes expired log records in batches. Each deletion is one round trip that ends with the lease check. */
 public final class PostgresRetention implements Retention {
@@ -46,24 +49,16 @@ public final class PostgresRetention implements Retention {
 
     @Override
     public Batch remove(Lease lease, StreamPartition partition, long from, Instant before, int limit) {
-        awaitConcurrentAttach(partition, from);
         return transactions.run("removing old records", lease, (connection, opening, openingResults) -> {
             try (NamedStatement call = statements.prepare(
-                    connection, opening, "log/remove-records", "log/prune-delivered", "log/assert-lease")) {
+                    connection,
+                    opening,
+                    "log/await-attaching",
+                    "log/remove-records",
+                    "log/prune-delivered",
+                    "log/assert-lease")) {
                 bind(lease, partition, from, before, limit, call);
-                return batch(call.results().skip(openingResults).rows());
-            }
-        });
-    }
-
-    private void awaitConcurrentAttach(StreamPartition partition, long from) {
-        transactions.run("waiting for a concurrent attach", (connection, opening, openingResults) -> {
-            try (NamedStatement call = statements.prepare(connection, opening, "log/await-attaching")) {
-                call.add(storeContext.idleTimeout())
-                        .add(partition.stream())
-                        .add(partition.partition())
-                        .add(from);
-                return call.execute();
+                return batch(call.results().skip(openingResults + 1).rows());
             }
         });
     }
@@ -71,7 +66,11 @@ public final class PostgresRetention implements Retention {
     private void bind(Lease lease, StreamPartition partition, long from, Instant before, int limit, Parameters to)
             throws SQLException {
         to.add(storeContext.idleTimeout())
+                // await-attaching
+                .set("stream", partition.stream())
                 // remove-records
+                .set("first_partition", partition.partition())
+                .set("end_partition", partition.partition() + 1)
                 .set("stream", partition.stream())
                 .set("partition", partition.partition())
                 .set("from_position", from)
@@ -91,5 +90,46 @@ public final class PostgresRetention implements Retention {
     private static Batch batch(ResultSet row) throws SQLException {
         row.next();
         return new Batch(row.getLong(1), row.getLong(2));
+    }
+
+    @Override
+    public void storeDropBehind(Map<Integer, Boolean> declared) {
+        connectionRunner.autocommit("storing dropBehind", connection -> {
+            try (NamedStatement call = statements.prepare(connection, "log/store-drop-behind")) {
+                call.set(
+                                "attachments",
+                                declared.keySet().stream().mapToInt(no -> no).toArray())
+                        .set(
+                                "dropping",
+                                declared.keySet().stream()
+                                        .filter(declared::get)
+                                        .mapToInt(no -> no)
+                                        .toArray());
+                return call.execute();
+            }
+        });
+    }
+
+    @Override
+    public Set<Integer> dropping() {
+        return connectionRunner.autocommit("reading the children that drop records", connection -> {
+            try (NamedStatement call = statements.prepare(connection, "log/read-dropping")) {
+                return Set.copyOf(call.results().all(row -> row.getInt(1)));
+            }
+        });
+    }
+
+    @Override
+    public List<Holder> holders(int stream, Instant before) {
+        return connectionRunner.autocommit("reading the children that hold records", connection -> {
+            try (NamedStatement call = statements.prepare(connection, "log/read-holders")) {
+                call.set("first_partition", 0)
+                        .set("end_partition", Integer.MAX_VALUE)
+                        .set("stream", stream)
+                        .set("before_micros", ChronoUnit.MICROS.between(Instant.EPOCH, before));
+                return call.results()
+                        .all(row -> new Holder(row.getInt(1), row.getString(2), row.getString(3), row.getLong(4)));
+            }
+        });
     }
 }

@@ -1,14 +1,18 @@
--- Removes the oldest records of a partition: those before a moment, and never the last one, which the partition's head is read from.
+-- Removes the oldest records of a partition: those before a moment that no reader holds, and never the last one, which the partition's
+-- head is read from.
 -- The caller supplies the moment after checking the clock for jumps. The clock MUST NOT be read here.
--- Reads: log, one probe where nothing is old enough; event and entity by primary key for records that were numbered
+-- Reads: log, one probe where nothing is old enough, and no held record but the first; otherwise as holding-readers.sql;
+--   event and entity by primary key for records that were numbered
 -- Writes: log, tenant_log · Locks: the rows that it removes, which no other statement locks
 -- A tenant_log row is removed with its record, except the tenant's last one, from which the next sequence number derives.
 -- committed_at never decreases within a partition, so the removed records are a prefix of it.
+-- The positions MUST be read in this statement: a checkpoint passes a lagging instance and stores its position in one transaction.
 -- Both deletes go by ctid: without statistics, a join compares every record of the partition with every row of the batch.
 -- Returns how many were removed, and the position behind the last of them.
-with oldest as materialized (
+with recursive ${include:dropping-children}, ${include:holding-readers}, oldest as materialized (
     select l.ctid, l.position, l.committed_at from ${schema}.log l
      where l.stream = :stream and l.partition = :partition and l.position >= :from_position
+       and l.position < (select coalesce(min(h.position), 9223372036854775807) from holding h)
        and (select f.committed_at from ${schema}.log f
              where f.stream = :stream and f.partition = :partition and f.position >= :from_position
              order by f.position limit 1) < timestamptz 'epoch' + :before_micros::bigint * interval '1 microsecond'

@@ -2,7 +2,7 @@
 -- delivery never take this lock.
 -- Parameters: 1 stream name
 -- Reads: stream · Locks: that row, without blocking foreign key references to it (an attachment that publishes there) · Index: stream_name_key
-select s.no, (extract(epoch from s.retention) * 1000000)::bigint as retention
+select s.no
   from ${schema}.stream s
  where s.name = ?
    for no key update

@@ -2,11 +2,9 @@
 -- An operator's change records the declared delay that it overrides as replacedDelay. A deploy's change removes that.
 -- Parameters: 1 child · 2 child · 3 delay in microseconds · 4 the delay that a deploy expects to replace, or -1 for an operator
 -- Reads: stream by primary key · Writes: attachment · Locks: the stream's row as lock-stream.sql does, then the attachment's · Index: attachment_child_key
--- Returns, if the delay changed, the stream name and retention in microseconds, so that the caller can check the minimum
---   retention. MUST lock the stream first, as a retention change does, or each could validate against a value that the other is
---   replacing.
+-- MUST lock the stream first, as the start and the switch of a rebuild do, which copy the delay.
 with s as materialized (
-  select s.no, s.name, s.retention
+  select s.no
     from ${schema}.stream s
    where s.no = (select a.stream from ${schema}.attachment a where a.child = ? and a.detached_at is null)
      for no key update)
@@ -17,4 +15,3 @@ update ${schema}.attachment a
   from s, (values (?::text, ?::bigint, ?::bigint)) p (child, micros, expected)
  where a.stream = s.no and a.child = p.child and a.detached_at is null
    and case when p.expected < 0 then a.delay <> p.micros * interval '1 microsecond' else a.delay = p.expected * interval '1 microsecond' end
-returning s.name, (extract(epoch from s.retention) * 1000000)::bigint

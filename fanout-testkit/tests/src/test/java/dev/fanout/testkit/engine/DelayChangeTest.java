@@ -9,7 +9,6 @@ import dev.fanout.Append;
 import dev.fanout.ChildSpec;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
-import dev.fanout.StartRefusedException;
 import dev.fanout.UnknownChildException;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryStore;
@@ -75,9 +74,6 @@ class DelayChangeTest {
                 .withMessageContainingAll("reminders", "365 days");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> fanout.children().delay("reminders", Duration.ofNanos(-1)));
-        assertThatThrownBy(() -> fanout.children().delay("reminders", Duration.ofDays(7)))
-                .isInstanceOf(StartRefusedException.class)
-                .hasMessageContaining("PT169H");
         assertThatThrownBy(() -> fanout.children().delay("nobody", DELAY)).isInstanceOf(UnknownChildException.class);
     }
 

@@ -252,7 +252,7 @@ class RateLimitTest extends VirtualScene {
     }
 
     @Test
-    void a_growing_backlog_is_throttled_and_not_stuck_until_retention_nears() {
+    void a_growing_backlog_is_throttled_and_not_stuck_until_it_holds_the_log() {
         Fanout<MemoryTransaction> node = projection(Rate.perMinute(2));
         Fanout<MemoryTransaction> observer = Fanout.builder(connect())
                 .lagLimits(LagLimits.defaults().stuck(MINUTE))
@@ -276,7 +276,11 @@ class RateLimitTest extends VirtualScene {
         time.pass(Duration.ofMinutes(45));
         assertThat(node.inspect().problems(node.status()))
                 .extracting(Status.Problem::kind)
-                .containsExactly("retention_near", "throttled");
+                .containsExactly("throttled");
+        time.pass(Duration.ofMinutes(15));
+        assertThat(node.inspect().problems(node.status()))
+                .extracting(Status.Problem::kind)
+                .containsExactly("log_held", "throttled");
     }
 
     @Test

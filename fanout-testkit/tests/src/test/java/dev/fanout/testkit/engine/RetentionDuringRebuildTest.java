@@ -15,9 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Retention removes records during a rebuild, while the node still caches them for another child. */
+/** Records expire during a rebuild, while a node still caches them for another child. Every child declares dropBehind. */
 class RetentionDuringRebuildTest extends VirtualScene {
 
     private static final String CHILD = "revenue";
@@ -42,9 +43,9 @@ class RetentionDuringRebuildTest extends VirtualScene {
     /** The backfill must not replay the second price ahead of the event before it. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void cached_records_follow_the_backfill_as_new_events(boolean strict) {
+    void expired_records_stay_and_follow_the_backfill_as_new_events(boolean strict) {
         rebuildWhileRecordsArrive(strict);
-        removeAllButTheLastRecord();
+        time.pass(HOUR.multipliedBy(2));
         resume();
 
         assertThat(seen).containsExactly("price/1 replayed", "first/1", "price/2", "second/1");
@@ -53,25 +54,28 @@ class RetentionDuringRebuildTest extends VirtualScene {
     }
 
     @Test
-    void another_child_still_receives_its_cached_records_after_the_backfill() {
+    void another_child_receives_the_records_that_the_backfill_holds() {
         rebuildWhileRecordsArrive(false);
-        removeAllButTheLastRecord();
-        resume();
+        time.pass(HOUR.multipliedBy(2));
         fanout.children().resume("mail");
         time.pass(MINUTE);
 
         assertThat(mailed).containsExactly("price/1", "first/1", "price/2", "second/1");
     }
 
+    /** A node of 0.12 still removes such records. A cursor that finds them in its cache would deliver them too late. */
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void without_the_cache_the_status_reports_the_records_and_another_rebuild_repairs_them(boolean strict) {
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void the_status_reports_removed_records_and_another_rebuild_repairs_them(boolean strict, boolean cached) {
         rebuildWhileRecordsArrive(strict);
         removeAllButTheLastRecord();
-        fanout.close();
-        start(strict);
+        if (!cached) {
+            fanout.close();
+            start(strict);
+        }
         resume();
 
+        assertThat(seen).doesNotContain("first/1");
         assertThat(status().lost()).isEqualTo(2);
         assertThat(status().needsRebuild()).isTrue();
 
@@ -95,15 +99,18 @@ class RetentionDuringRebuildTest extends VirtualScene {
 
     private void start(boolean strict) {
         fanout = Fanout.builder(connect()).stream(
-                        "sales", stream -> stream.entities("item").partitions(1))
+                        "sales", stream -> stream.entities("item").partitions(1).retention(HOUR))
                 .child(CHILD, child -> {
-                    var revenue = child.of("sales").projection(new Revenue()).concurrency(1);
+                    var revenue = child.of("sales")
+                            .projection(new Revenue())
+                            .concurrency(1)
+                            .dropBehind();
                     return strict ? revenue.strictOrder() : revenue;
                 })
-                .child("other", child -> child.of("sales").projection(event -> Outcome.applied()))
+                .child("other", child -> child.of("sales").dropBehind().projection(event -> Outcome.applied()))
                 .child(
                         "mail",
-                        child -> child.of("sales").concurrency(1).projection(event -> {
+                        child -> child.of("sales").concurrency(1).dropBehind().projection(event -> {
                             mailed.add(event.entity().id() + "/" + event.version());
                             return Outcome.applied();
                         }))

@@ -81,6 +81,8 @@ final class Application implements AutoCloseable {
 
     final ListHandlers lists;
 
+    final DropBehind dropBehind;
+
     /** Whether the rollup was rebuilt after a history window may have removed events. */
     boolean totalsAreIncomplete;
 
@@ -100,7 +102,9 @@ final class Application implements AutoCloseable {
             boolean byTenant,
             HistoryPolicy history,
             LimitedAttempts limited,
-            ListHandlers lists) {
+            ListHandlers lists,
+            DropBehind dropBehind) {
+        this.dropBehind = dropBehind;
         this.lists = lists;
         this.limited = limited;
         this.history = history;
@@ -160,36 +164,60 @@ final class Application implements AutoCloseable {
         Filter inEurope = Filter.anyType()
                 .where(revision() == 1 ? "payload.area" : "payload.region")
                 .equalTo("eu");
-        builder.child(name, c -> c.of(STREAM).renamedFrom(formerName).projection(stores.get(name)))
+        builder.child(
+                        name,
+                        c -> dropBehind
+                                .declare(c)
+                                .of(STREAM)
+                                .renamedFrom(formerName)
+                                .projection(stores.get(name)))
                 .child(
                         "orders",
-                        c -> c.of(STREAM)
+                        c -> dropBehind
+                                .declare(c)
+                                .of(STREAM)
                                 .filter(Filter.type("order.*"))
                                 .selfGated(stores.get("orders"))
                                 .retrySchedule(Duration.ofSeconds(1))
                                 .delay(Duration.ofMillis(release % 2 == 0 ? 200 : 50)))
-                .child("eu", c -> c.of(STREAM).filter(inEurope).projection(new AsyncDelivery(stores.get("eu"))))
+                .child(
+                        "eu",
+                        c -> dropBehind
+                                .declare(c)
+                                .of(STREAM)
+                                .filter(inEurope)
+                                .projection(new AsyncDelivery(stores.get("eu"))))
                 .child(
                         "latest",
-                        c -> c.of(STREAM)
+                        c -> dropBehind
+                                .declare(c)
+                                .of(STREAM)
                                 .latestOnly()
                                 .selfGated(stores.get("latest"))
                                 .audit(AUDIT.store(stores.get(AUDITED).audited(0))))
                 .child(
                         TOTALS,
-                        c -> c.of(STREAM)
+                        c -> dropBehind
+                                .declare(c)
+                                .of(STREAM)
                                 .transactional(totals)
                                 .transactionPerEvent()
                                 .timeout(Duration.ofSeconds(90)))
-                .child(LimitedAttempts.CHILD, c -> limited.declare(c.of(STREAM)))
-                .child(ListHandlers.PLAIN, c -> c.of(STREAM).projection(lists.plain(stores.get(ListHandlers.PLAIN))))
-                .child(FORWARDER, c -> c.of(STREAM).filter(Filter.type("customer.*")).stream(CHILD_STREAM))
-                .child(FORWARDED, c -> c.of(CHILD_STREAM).projection(stores.get(FORWARDED)))
+                .child(
+                        LimitedAttempts.CHILD,
+                        c -> limited.declare(dropBehind.declare(c).of(STREAM)))
+                .child(
+                        ListHandlers.PLAIN,
+                        c -> dropBehind.declare(c).of(STREAM).projection(lists.plain(stores.get(ListHandlers.PLAIN))))
+                .child(
+                        FORWARDER,
+                        c -> dropBehind.declare(c).of(STREAM).filter(Filter.type("customer.*")).stream(CHILD_STREAM))
+                .child(FORWARDED, c -> dropBehind.declare(c).of(CHILD_STREAM).projection(stores.get(FORWARDED)))
                 .child(
                         QUEUE,
                         c -> release % 2 == 0
-                                ? c.of(STREAM).queue().backOffByInstance()
-                                : c.of(STREAM).queue());
+                                ? dropBehind.declare(c).of(STREAM).queue().backOffByInstance()
+                                : dropBehind.declare(c).of(STREAM).queue());
         lateChildren.forEach(spec -> builder.child(spec.name(), ignored -> spec));
         if (revision() == 2) {
             addUpcasters(builder, "order");
@@ -233,7 +261,7 @@ final class Application implements AutoCloseable {
         DerivedStore store = DerivedStore.of(entity -> true);
         store.completeAfter = completeAfter;
         ChildSpec<Connection> spec =
-                ChildSpec.<Connection>named(name).of(STREAM).projection(store);
+                dropBehind.declare(ChildSpec.named(name)).of(STREAM).projection(store);
         lateChildren.add(fromBeginning ? spec.fromBeginning() : spec);
         stores.put(name, store);
         fanout().children().attach(lateChildren.get(lateChildren.size() - 1));

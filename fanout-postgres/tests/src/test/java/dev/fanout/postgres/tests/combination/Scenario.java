@@ -102,7 +102,8 @@ final class Scenario implements AutoCloseable {
                 random.nextInt(4) == 0,
                 POLICIES.get(Math.floorMod(seed, POLICIES.size())),
                 LimitedAttempts.drawn(seed),
-                ListHandlers.drawn(seed));
+                ListHandlers.drawn(seed),
+                new DropBehind(seed));
         this.oracle = new Oracle(application, primary);
     }
 
@@ -128,11 +129,13 @@ final class Scenario implements AutoCloseable {
             performOnJoins(operation);
             performOnLists(operation);
             assertNoFalseAlarm();
+            application.dropBehind.assertOthersLostNothing(fanout());
         }
         trace.add("comparing");
         primary.deadlines.cancelAll(fanout());
         catchUp();
         awaitOracle();
+        application.dropBehind.assertOthersLostNothing(fanout());
         trace.add("repairing");
         repair();
         awaitOracle();
@@ -410,11 +413,7 @@ final class Scenario implements AutoCloseable {
         database.execute("update fanout.event set occurred_at = occurred_at - interval '30 days'");
         database.execute("update fanout.log set committed_at = committed_at - interval '30 days'");
         if (random.nextInt(4) != 0) {
-            await("retention")
-                    .until(() -> database.column(
-                                    "select stream from fanout.log where committed_at < now() - interval '20 days'"
-                                            + " group by stream, partition having count(*) > 1")
-                            .isEmpty());
+            await("retention").until(() -> DropBehind.hasRetentionRun(database));
             if (!application.history.equals(HistoryPolicy.all())) {
                 await("pruning").until(() -> fanout().history(marker).isPruned());
             }

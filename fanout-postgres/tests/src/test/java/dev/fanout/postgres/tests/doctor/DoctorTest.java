@@ -470,6 +470,9 @@ class DoctorTest {
     @Test
     void a_cursor_close_to_the_retention_limit_is_found() {
         leaveOldUnreadEvents();
+        assertThat(findings(doctor, Check.RETENTION)).as("the log keeps them").isEmpty();
+
+        database.execute("update fanout.attachment set drop_behind = true");
         Finding finding =
                 only(findings(doctor, Check.RETENTION), Check.RETENTION, Severity.WARNING, "keeps events for 7d");
         assertThat(finding.remedy()).endsWith("\nfanout resume search");

@@ -150,7 +150,10 @@ class ProblemLifecycleTest {
     void an_operator_accepts_the_records_that_an_instance_has_lost() throws Exception {
         Fanout<MemoryTransaction> node = start();
         node.children()
-                .attach(ChildSpec.<MemoryTransaction>named("hooks").of("assets").queue());
+                .attach(ChildSpec.<MemoryTransaction>named("hooks")
+                        .of("assets")
+                        .queue()
+                        .dropBehind());
         Queue queue = node.queue("hooks");
         queue.register(InstanceSpec.of("billing").depthLimit(1));
         for (String id : List.of("a", "b", "c", "d")) {

@@ -194,6 +194,7 @@ class FenceTest {
         take("retention");
         StreamPartition assets =
                 new StreamPartition(layout.stream("assets").orElseThrow().no(), 0);
+        database.execute("update fanout.attachment set drop_behind = true");
         Instant tomorrow = fenced.retention().now().plus(Duration.ofDays(1));
         assertThatThrownBy(() -> fenced.retention().remove(janitor, assets, 0, tomorrow, 10))
                 .isInstanceOf(FencedException.class);

@@ -240,6 +240,7 @@ class FanOutTest {
             append(fanout, 1_000, 7);
             new Books(database).awaitDrained();
         }
+        database.execute("update fanout.attachment set drop_behind = true");
         removeRecords(600);
         assertThat(database.column("""
                 select q.id || ' ' || count(*) || ' from ' || min(d.position)

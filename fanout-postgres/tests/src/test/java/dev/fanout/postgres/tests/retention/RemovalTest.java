@@ -10,6 +10,7 @@ import dev.fanout.ConsumerSpec;
 import dev.fanout.Fanout;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
+import dev.fanout.Projection;
 import dev.fanout.Queue;
 import dev.fanout.Settings;
 import dev.fanout.Status;
@@ -219,7 +220,9 @@ class RemovalTest {
                 hold.execute("select pg_advisory_unlock(1)");
                 attach.get();
 
-                assertThat(removal.get()).isEqualTo(9);
+                assertThat(removal.get())
+                        .as("the new attachment holds its records")
+                        .isZero();
             }
             assertThat(database.number(DELIVERED)).isPositive().isEqualTo(known);
         }
@@ -259,16 +262,23 @@ class RemovalTest {
                 await().atMost(Engines.PATIENCE).until(() -> relay.status().isDrained());
                 relay.children().detach(Engines.CHILD);
             }
-            try (Fanout<Connection> fanout = Engines.started(
-                    pool,
-                    event -> {
-                        if (reached.getCount() > 0) {
-                            reached.countDown();
-                            release.await();
-                        }
-                        return diary.apply(event);
-                    },
-                    Engines.BRISK.slabRecords(10))) {
+            Projection blocking = event -> {
+                if (reached.getCount() > 0) {
+                    reached.countDown();
+                    release.await();
+                }
+                return diary.apply(event);
+            };
+            try (Fanout<Connection> fanout = Engines.on(pool)
+                    .settings(Engines.BRISK.slabRecords(10))
+                    .child(
+                            Engines.CHILD,
+                            child -> child.of(Engines.STREAM)
+                                    .projection(blocking)
+                                    .fromBeginning()
+                                    .dropBehind())
+                    .build()) {
+                fanout.start();
                 fanout.children().attach(Engines.CHILD);
                 reached.await();
                 removeAll(janitors.retention(), steal(janitors), at(janitors), 100);

@@ -52,6 +52,12 @@ enum BrokenEngine {
             "= gate.parked() &&",
             "= false &&"),
 
+    UNREAD_RECORDS_EXPIRE(
+            "retention removes the unread records of every child",
+            "dev.fanout.internal.retention.DropBehindDeclarations",
+            "child.dropsBehind()",
+            "true"),
+
     PLACEMENT_RULES_MIXED(
             "a node places partitions evenly beside a node of an earlier release",
             "dev.fanout.internal.cluster.Placement",
@@ -546,6 +552,9 @@ enum BrokenEngine {
         }
         if (this == RETRY_OVERTAKES && !Options.drawn(seed).uses().contains(Use.ONE_EVENT_HANDLERS)) {
             return true;
+        }
+        if (this == UNREAD_RECORDS_EXPIRE) {
+            return !Options.drawn(seed).faults().contains(Fault.RETENTION);
         }
         if (this == GATE_COMMIT_NOT_FENCED) {
             return !OneSlowHandlerPhase.canTakeOverGateCommits(seed);

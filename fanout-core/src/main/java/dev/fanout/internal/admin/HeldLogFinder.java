@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import static dev.fanout.internal.admin.ProblemText.count;
+import static dev.fanout.internal.admin.ProblemText.duration;
+
+import dev.fanout.Status.Problem;
+import dev.fanout.spi.Layout;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Retention;
+import dev.fanout.spi.Retention.Holder;
+import dev.fanout.spi.internal.ProblemKind;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the children and queue instances that keep a log beyond its retention. Queries the store only once a reader's lag
+ * nears the retention.
+ */
+final class HeldLogFinder {
+
+    private final Retention retention;
+    private final Layout layout;
+    private final double retentionUsed;
+    private final Map<Integer, List<Holder>> holders = new HashMap<>();
+    private @Nullable Set<Integer> dropping;
+
+    HeldLogFinder(Retention retention, Layout layout, double retentionUsed) {
+        this.retention = retention;
+        this.layout = layout;
+        this.retentionUsed = retentionUsed;
+    }
+
+    /** Returns whether a reader declares {@code dropBehind}, and is about to lose events. Its delay does not count as late. */
+    boolean nearsLoss(Attachment child, Duration late) {
+        if (late.isZero() || seconds(late) < retentionUsed * seconds(slack(child))) {
+            return false;
+        }
+        if (dropping == null) {
+            dropping = retention.dropping();
+        }
+        return dropping.contains(child.no());
+    }
+
+    /** A retention can be too long for a count of milliseconds. */
+    private static double seconds(Duration duration) {
+        return duration.toSeconds() + duration.toNanosPart() / 1e9;
+    }
+
+    private Duration slack(Attachment child) {
+        return layout.retention(child.stream()).minus(child.delay());
+    }
+
+    /** Returns the warning for a child whose cursor or furthest instance is this late. */
+    Optional<Problem> find(Attachment child, Duration late) {
+        if (late.compareTo(slack(child)) <= 0) {
+            return Optional.empty();
+        }
+        return holders
+                .computeIfAbsent(
+                        child.stream(),
+                        stream -> retention.holders(stream, retention.now().minus(layout.retention(stream))))
+                .stream()
+                .filter(holder -> holder.attachment() == child.no())
+                .findFirst()
+                .map(holder -> problem(child, holder));
+    }
+
+    private Problem problem(Attachment child, Holder holder) {
+        String name = child.declared();
+        String reader = child.child();
+        String remedy;
+        Optional<Layout.Rebuilding> backfill = layout.rebuilds().stream()
+                .filter(rebuild -> rebuild.isFilling(child) || feeds(child, rebuild))
+                .findFirst();
+        if (holder.tenant() != null && holder.instance() != null) {
+            reader = QueueProblems.describe(holder.tenant(), holder.instance()) + " of " + name;
+            remedy = "Run `fanout queue depths " + name
+                    + "`, and let the instance catch up. If it is obsolete, remove it."
+                    + " If the queue may miss events, declare dropBehind.";
+        } else {
+            remedy = (child.paused() ? "Run `fanout resume " + name + "`" : "Let the child catch up")
+                    + ". If it is obsolete, run `fanout detach " + name + "`, which drops its unread events."
+                    + " If it may miss events, declare dropBehind"
+                    + backfill.map(rebuild -> ", and let the rebuild end or run `fanout rebuild --cancel "
+                                    + rebuild.child() + "`.")
+                            .orElse(".");
+        }
+        return ProblemKind.LOG_HELD.problem(
+                child.child(),
+                reader + " keeps " + count(holder.records(), "unread record") + " of stream "
+                        + layout.stream(child.stream()).orElseThrow().name() + " beyond the retention",
+                "they are older than " + duration(layout.retention(child.stream()))
+                        + ", and the log grows until they are read",
+                remedy);
+    }
+
+    private boolean feeds(Attachment parent, Layout.Rebuilding rebuild) {
+        return parent.target().stream()
+                .boxed()
+                .flatMap(target -> layout.stream(target).stream())
+                .anyMatch(target -> layout.attachment(rebuild.child())
+                        .filter(child -> layout.receivesFrom(child, target))
+                        .isPresent());
+    }
+}
