@@ -26,12 +26,15 @@ import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 
 /**
- * The application on both sides of the upgrade from schema V27. {@link CatalogDumpGenerator} runs it on the released jars
+ * The application on both sides of the upgrade from schema V27. {@code CatalogDumpGenerator} runs it on the released jars
  * and {@link CatalogUpgradeTest} on the current code, so it may use only the released API.
  */
 final class CatalogApplication implements AutoCloseable {
 
     static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    static final String RUNNING_REFRESHES =
+            "select count(*) from fanout.document_refreshes where state = 'running' and done between 1 and total - 1";
 
     static final String QUERY = """
             select p.id, jsonb_build_object('name', p.name, 'brand', b.name) as document

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Opens a dump of schema V27 that the third release wrote. {@link CatalogDumpGenerator} describes its contents. */
+/** Opens a dump of schema V27 that the third release wrote. {@code CatalogDumpGenerator} describes its contents. */
 @FanoutTest
 @Tag("long")
 class CatalogUpgradeTest {
@@ -39,7 +39,7 @@ class CatalogUpgradeTest {
 
     @Test
     void documents_and_their_audit_continue_with_the_installed_triggers() {
-        assertThat(database.number(CatalogDumpGenerator.RUNNING_REFRESHES)).isEqualTo(1);
+        assertThat(database.number(CatalogApplication.RUNNING_REFRESHES)).isEqualTo(1);
         assertThat(database.number("select count(*) from fanout.outbox")).isGreaterThanOrEqualTo(3);
         String fingerprint = database.text("select fingerprint from fanout.document_definition");
 

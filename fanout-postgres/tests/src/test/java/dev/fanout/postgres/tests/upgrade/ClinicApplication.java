@@ -25,7 +25,7 @@ import java.util.Optional;
 import javax.sql.DataSource;
 
 /**
- * The application on both sides of the upgrade from release 0.11.0. {@link ClinicDumpGenerator} runs it on the released
+ * The application on both sides of the upgrade from release 0.11.0. {@code ClinicDumpGenerator} runs it on the released
  * jars, so it may use only the released API.
  *
  * <ul>

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Opens a dump of schema V51 that release 0.11.0 wrote. {@link ClinicDumpGenerator} describes its contents. */
+/** Opens a dump of schema V51 that release 0.11.0 wrote. {@code ClinicDumpGenerator} describes its contents. */
 @FanoutTest
 @Tag("long")
 @Tag("core")

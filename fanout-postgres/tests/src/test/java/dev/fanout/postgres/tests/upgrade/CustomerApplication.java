@@ -22,7 +22,7 @@ import java.util.Map;
 import javax.sql.DataSource;
 
 /**
- * The application on both sides of the upgrade from schema V15. {@link CustomerDumpGenerator} runs it on the released
+ * The application on both sides of the upgrade from schema V15. {@code CustomerDumpGenerator} runs it on the released
  * jars and {@link CustomerUpgradeTest} on the current code, so it may use only the released API.
  *
  * <p>Its second version renames the child "directory" to "contacts", and the payload field "name" to "fullName".

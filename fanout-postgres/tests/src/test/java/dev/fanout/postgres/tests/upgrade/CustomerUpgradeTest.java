@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Opens a dump of schema V15 that the second release wrote. {@link CustomerDumpGenerator} describes its contents. */
+/** Opens a dump of schema V15 that the second release wrote. {@code CustomerDumpGenerator} describes its contents. */
 @FanoutTest
 @Tag("long")
 class CustomerUpgradeTest {

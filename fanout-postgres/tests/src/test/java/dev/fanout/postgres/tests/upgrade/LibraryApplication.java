@@ -21,12 +21,15 @@ import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 
 /**
- * The application on both sides of the upgrade from schema V35. {@link LibraryDumpGenerator} runs it on the released jars
+ * The application on both sides of the upgrade from schema V35. {@code LibraryDumpGenerator} runs it on the released jars
  * and {@link LibraryUpgradeTest} on the current code, so it may use only the released API.
  */
 final class LibraryApplication implements AutoCloseable {
 
     static final Duration TIMEOUT = Duration.ofSeconds(90);
+
+    static final String RUNNING_SWEEPS =
+            "select count(*) from fanout.document_sweep where after_id is not null and swept_at is null and error is null";
 
     /** The definition names no table, so fanout derives all lookups from this query. */
     static final String QUERY = """

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Opens a dump of schema V35 that the fourth release wrote. {@link LibraryDumpGenerator} describes its contents. */
+/** Opens a dump of schema V35 that the fourth release wrote. {@code LibraryDumpGenerator} describes its contents. */
 @FanoutTest
 @Tag("long")
 class LibraryUpgradeTest {
@@ -40,7 +40,7 @@ class LibraryUpgradeTest {
 
     @Test
     void recorded_changes_derived_lookups_and_the_sweep_continue() {
-        assertThat(database.number(LibraryDumpGenerator.RUNNING_SWEEPS)).isEqualTo(1);
+        assertThat(database.number(LibraryApplication.RUNNING_SWEEPS)).isEqualTo(1);
         assertThat(database.number("select count(*) from fanout.document_change"))
                 .isGreaterThanOrEqualTo(4);
         List<String> derived = database.column(DERIVED);

@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 
 /**
- * The application on both sides of the upgrade from release 0.9.0. {@link PricingDumpGenerator} runs it on the released
+ * The application on both sides of the upgrade from release 0.9.0. {@code PricingDumpGenerator} runs it on the released
  * jars, so it may use only the released API.
  *
  * <p>Two transactional projections receive products and orders from one partition. "ledger" has a strict order, and

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Opens a dump of schema V45 that release 0.9.0 wrote. {@link PricingDumpGenerator} describes its contents. */
+/** Opens a dump of schema V45 that release 0.9.0 wrote. {@code PricingDumpGenerator} describes its contents. */
 @FanoutTest
 @Tag("long")
 @Tag("core")

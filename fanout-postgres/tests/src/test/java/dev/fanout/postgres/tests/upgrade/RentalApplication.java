@@ -19,7 +19,7 @@ import java.util.List;
 import javax.sql.DataSource;
 
 /**
- * The application on both sides of the upgrade from release 0.10.0. {@link RentalDumpGenerator} runs it on the released
+ * The application on both sides of the upgrade from release 0.10.0. {@code RentalDumpGenerator} runs it on the released
  * jars, so it may use only the released API.
  *
  * <ul>

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Opens a dump of schema V50 that release 0.10.0 wrote. {@link RentalDumpGenerator} describes its contents. */
+/** Opens a dump of schema V50 that release 0.10.0 wrote. {@code RentalDumpGenerator} describes its contents. */
 @FanoutTest
 @Tag("long")
 class RentalUpgradeTest {

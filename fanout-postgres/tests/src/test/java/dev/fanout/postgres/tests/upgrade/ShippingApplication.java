@@ -22,7 +22,7 @@ import java.util.List;
 import javax.sql.DataSource;
 
 /**
- * The application on both sides of the upgrade from schema V38. {@link ShippingDumpGenerator} and {@link
+ * The application on both sides of the upgrade from schema V38. {@code ShippingDumpGenerator} and {@link
  * ReleasedRetriesTest} run it on the released jars, so it may use only the released API.
  *
  * <p>The projection "tracking" and the queue "mail" have the default retries. The projection "billing" and the queue

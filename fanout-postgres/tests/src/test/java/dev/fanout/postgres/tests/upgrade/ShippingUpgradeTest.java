@@ -21,7 +21,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Opens a dump of schema V38 that the fifth release wrote. {@link ShippingDumpGenerator} describes its contents. */
+/** Opens a dump of schema V38 that the fifth release wrote. {@code ShippingDumpGenerator} describes its contents. */
 @FanoutTest
 @Tag("long")
 class ShippingUpgradeTest {

@@ -17,7 +17,7 @@ import java.time.Duration;
 import javax.sql.DataSource;
 
 /**
- * The application on both sides of the upgrade. {@link DumpGenerator} runs it on the released jars and {@link
+ * The application on both sides of the upgrade. {@code DumpGenerator} runs it on the released jars and {@link
  * UpgradeTest} on the current code, so it may use only the released API.
  *
  * <p>Every projection inserts one row per delivery into a table without a key, so a repeated delivery shows as a

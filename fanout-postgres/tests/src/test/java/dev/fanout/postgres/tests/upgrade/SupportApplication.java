@@ -16,7 +16,7 @@ import java.time.Duration;
 import javax.sql.DataSource;
 
 /**
- * The application on both sides of the upgrade from release 0.8.0. {@link SupportDumpGenerator} runs it on the released
+ * The application on both sides of the upgrade from release 0.8.0. {@code SupportDumpGenerator} runs it on the released
  * jars, so it may use only the released API.
  *
  * <p>Both projections are transactional, and have default settings and one partition. "overview" receives customers and

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Opens a dump of schema V42 that release 0.8.0 wrote. {@link SupportDumpGenerator} describes its contents. */
+/** Opens a dump of schema V42 that release 0.8.0 wrote. {@code SupportDumpGenerator} describes its contents. */
 @FanoutTest
 @Tag("long")
 class SupportUpgradeTest {

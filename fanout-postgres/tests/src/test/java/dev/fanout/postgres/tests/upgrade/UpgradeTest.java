@@ -31,7 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Opens a dump of schema V7 that the first release wrote. {@link DumpGenerator} describes its contents. */
+/** Opens a dump of schema V7 that the first release wrote. {@code DumpGenerator} describes its contents. */
 @FanoutTest
 @Tag("long")
 class UpgradeTest {

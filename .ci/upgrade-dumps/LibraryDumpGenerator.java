@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.upgrade;
 
+import static dev.fanout.postgres.tests.upgrade.LibraryApplication.RUNNING_SWEEPS;
 import static dev.fanout.postgres.tests.upgrade.LibraryApplication.TIMEOUT;
 import static org.awaitility.Awaitility.await;
 
@@ -31,9 +32,6 @@ import java.util.List;
  * </ol>
  */
 final class LibraryDumpGenerator {
-
-    static final String RUNNING_SWEEPS =
-            "select count(*) from fanout.document_sweep where after_id is not null and swept_at is null and error is null";
 
     /** Retention runs every 60 reconcile intervals. */
     private static final Settings SETTINGS = Settings.defaults().reconcileInterval(Duration.ofMillis(50));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.upgrade;
 
+import static dev.fanout.postgres.tests.upgrade.CatalogApplication.RUNNING_REFRESHES;
 import static dev.fanout.postgres.tests.upgrade.CatalogApplication.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -31,9 +32,6 @@ import java.util.List;
  * </ol>
  */
 final class CatalogDumpGenerator {
-
-    static final String RUNNING_REFRESHES =
-            "select count(*) from fanout.document_refreshes where state = 'running' and done between 1 and total - 1";
 
     private CatalogDumpGenerator() {}
 
