@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class PaymentUpgradeTest {
 
     /** Makes this an upgrade in place. After a restore, fanout revokes the leases, and so does not count an open note. */
-    private static final String ADOPT_DATABASE = """
+    static final String ADOPT_DATABASE = """
             update fanout.incarnation
                set (system, timeline) = (select system, timeline from fanout.timeline()),
                    database_oid = default, database_name = default, table_oid = default, written_by = default""";

@@ -47,7 +47,8 @@ class ReleasedSchemaTest {
         "support, 42",
         "pricing, 45",
         "rentals, 50",
-        "clinic, 51"
+        "clinic, 51",
+        "hotel, 53"
     })
     void views_functions_and_migrations_are_unchanged_after_an_upgrade_and_in_a_new_database(
             String dump, int version, PostgresServer server) throws Exception {
