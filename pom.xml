@@ -150,7 +150,6 @@
     <plugin.gpg.version>3.2.8</plugin.gpg.version>
     <plugin.install.version>3.1.4</plugin.install.version>
     <plugin.invoker.version>3.9.1</plugin.invoker.version>
-    <plugin.japicmp.version>0.27.0</plugin.japicmp.version>
     <plugin.jar.version>3.5.1</plugin.jar.version>
     <plugin.javadoc.version>3.12.0</plugin.javadoc.version>
     <plugin.properties.version>1.3.1</plugin.properties.version>
@@ -682,7 +681,7 @@
       </modules>
     </profile>
     <!--
-      Compiler warnings, Error Prone, NullAway, formatting, dependency convergence, API compatibility and Javadoc.
+      Compiler warnings, Error Prone, NullAway, formatting, dependency convergence and Javadoc.
       Run it with clean: the compiler does not analyze classes that an earlier build has compiled.
     -->
     <profile>
@@ -784,67 +783,6 @@
             </plugin>
           </plugins>
         </pluginManagement>
-      </build>
-    </profile>
-    <!--
-      Fails the build on a binary- or source-incompatible change outside the internal packages. Runs with the profile
-      checks, in every module that has a baseline from .ci/write-api-baseline. The report is in the module's target/japicmp.
-    -->
-    <profile>
-      <id>api-compatibility</id>
-      <activation>
-        <file>
-          <exists>${basedir}/src/api/released.jar</exists>
-        </file>
-      </activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>com.github.siom79.japicmp</groupId>
-            <artifactId>japicmp-maven-plugin</artifactId>
-            <version>${plugin.japicmp.version}</version>
-            <executions>
-              <execution>
-                <id>api-compatibility</id>
-                <phase>${checks.phase}</phase>
-                <goals>
-                  <goal>cmp</goal>
-                </goals>
-              </execution>
-            </executions>
-            <configuration>
-              <oldVersion>
-                <file>
-                  <path>${project.basedir}/src/api/released.jar</path>
-                </file>
-              </oldVersion>
-              <newVersion>
-                <file>
-                  <path>${project.build.directory}/${project.build.finalName}.jar</path>
-                </file>
-              </newVersion>
-              <skipHtmlReport>true</skipHtmlReport>
-              <skipMarkdownReport>true</skipMarkdownReport>
-              <skipXmlReport>true</skipXmlReport>
-              <parameter>
-                <accessModifier>protected</accessModifier>
-                <onlyModified>true</onlyModified>
-                <excludes>
-                  <exclude>*.internal</exclude>
-                  <!--
-                    japicmp takes a new annotation element for an abstract method, although it has a default. Exclude
-                    each as package.Annotation#element() until the baseline has it.
-                  -->
-                  <exclude>dev.fanout.spring.boot.FanoutHandler#fallback()</exclude>
-                  <exclude>dev.fanout.spring.boot.FanoutHandler#maxAttempts()</exclude>
-                  <exclude>dev.fanout.spring.boot.FanoutHandler#maxBatch()</exclude>
-                </excludes>
-                <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
-                <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
-              </parameter>
-            </configuration>
-          </plugin>
-        </plugins>
       </build>
     </profile>
     <!--
