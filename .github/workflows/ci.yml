@@ -23,7 +23,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [gate, part 1, part 2, part 3, part 4, part 5, part 6]
+        part: [gate, part 1, part 2, part 3, part 4, part 5]
         java: ['17']
         include:
           - part: gate
@@ -31,7 +31,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          # The checks of released nodes and programs read the releases from the history.
+          # The checks of released nodes and programs read the previous release from the history.
           fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-java@v5

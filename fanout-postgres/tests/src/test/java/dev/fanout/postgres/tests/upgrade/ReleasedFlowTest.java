@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Runs the {@link FlowScenario}s beside a released node, which then takes over the events that are failing or waiting.
- * {@code .ci/check-released-nodes} selects this test for the releases that retry transient failures.
+ * {@link ReleasedNodeTest} describes the property.
  */
 @FanoutTest
 @Tag("long")

@@ -30,9 +30,11 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.postgresql.PGConnection;
 
-/** Runs a node on a release's jars of fanout-core and fanout-postgres, which a system property names as a class path. {@code .ci/check-released-nodes} sets it. */
+/**
+ * Runs a node on the previous release's jars, which a system property names as a class path. {@code
+ * .ci/check-released-nodes} sets it.
+ */
 @FanoutTest
 @Tag("long")
 @Tag("released")
@@ -126,7 +128,7 @@ class ReleasedNodeTest {
     }
 
     @Test
-    void after_a_rollback_it_fires_a_pending_timer_or_refuses_to_start(PostgresServer server) throws Exception {
+    void after_a_rollback_it_fires_a_pending_timer(PostgresServer server) throws Exception {
         try (TestDatabase database = server.createDatabase()) {
             Dump.load(database, "customers", Duration.ofHours(1));
             try (Fanout<Connection> current = CustomerApplication.secondVersion(database.pool(4))) {
@@ -135,13 +137,12 @@ class ReleasedNodeTest {
                     current.schedule(tx, "change", Instant.now(), change);
                     return change;
                 });
-                await().atMost(TIMEOUT).until(() -> database.number(RollbackGuardTest.REQUIRED) > 15);
             }
             try (Subprocess node = start(database)) {
                 await().atMost(TIMEOUT)
-                        .until(() -> node.output().contains(REFUSAL + 15)
-                                || CustomerApplication.deliveries(database, "contacts", "timed")
-                                        .contains("1 r2 Timed"));
+                        .untilAsserted(() -> assertThat(CustomerApplication.deliveries(database, "contacts", "timed"))
+                                .as("%s", node.output())
+                                .contains("1 r2 Timed"));
             }
         }
     }
@@ -155,11 +156,6 @@ class ReleasedNodeTest {
             try (Subprocess upgrade = psql
                     ? Subprocess.psql(folder, database, PostgresStore.upgradeScript("fanout", released))
                     : Subprocess.java(folder, database, Subprocess.classPath(), OnlineUpgradeTest.Migrating.class)) {
-                // The migrations after V15 need a lock that the appender holds. Those after a later release may not.
-                if (released == 15) {
-                    upgrade.awaitOutput(
-                            "pid " + appender.unwrap(PGConnection.class).getBackendPID());
-                }
                 awaitDeliveries(node, database);
                 appender.commit();
                 upgrade.awaitSuccess();

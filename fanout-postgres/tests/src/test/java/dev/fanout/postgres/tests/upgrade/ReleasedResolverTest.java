@@ -33,11 +33,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs documents on a release that does not read the change table. {@link ReleasedNodeTest} describes the property. */
+/** Runs documents beside the previous release. {@link ReleasedNodeTest} describes the property. */
 @FanoutTest
 @Tag("long")
 @Tag("released")
-@EnabledIfSystemProperty(named = ReleasedNodeTest.JARS, matches = ".*fanout-documents.*")
+@EnabledIfSystemProperty(named = ReleasedNodeTest.JARS, matches = ".+")
 class ReleasedResolverTest {
 
     private static final String REFRESHED = "select refreshed_at::text from fanout.document_status";

@@ -19,10 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Rolls back during an outage, to a release that retries transient failures. {@code .ci/check-released-nodes} selects
- * this test for those releases, and {@link ReleasedNodeTest} describes the property.
- */
+/** Rolls back to the previous release during an outage. {@link ReleasedNodeTest} describes the property. */
 @FanoutTest
 @Tag("long")
 @Tag("released")

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Checks when the use of a feature raises the required version. {@link ReleasedNodeTest} checks the effect on released jars. */
+/** Checks when the use of a feature raises the required version. */
 @FanoutTest
 @Tag("long")
 class RollbackGuardTest {

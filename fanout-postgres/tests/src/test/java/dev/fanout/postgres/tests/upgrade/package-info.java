@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Compatibility with the released version: its database and its API. */
+/** Compatibility with the stored data of every release, and with the nodes of the previous one. */
 @NullMarked
 package dev.fanout.postgres.tests.upgrade;
 
