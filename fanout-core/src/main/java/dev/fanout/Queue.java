@@ -228,8 +228,8 @@ public interface Queue {
 
     /**
      * {@linkplain #declare Declares} an instance, and gives every other tenant a copy before its next event is enqueued. Call it
-     * before {@link Fanout#start()} in every process that declares the queue. Consume the copies with a {@link ConsumerSpec} that
-     * names no instance.
+     * before {@link Fanout#start()} in every process that declares the queue. Consume the copies with {@link
+     * ConsumerSpec#instanceOfAllTenants}, or with a consumer of all instances.
      *
      * @param instance the description of one tenant's instance, usually the default tenant's
      * @throws IllegalStateException if this process does not declare the queue

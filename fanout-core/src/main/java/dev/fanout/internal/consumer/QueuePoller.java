@@ -91,7 +91,7 @@ final class QueuePoller implements Worker {
         private boolean closed;
 
         Watch(String queue, ConsumerSpec spec, Runnable signal, BooleanSupplier isFull) {
-            this.target = new Target(queue, spec.tenant(), spec.instance());
+            this.target = new Target(queue, spec.tenant(), spec.tenant() == null ? null : spec.instance());
             this.signal = signal;
             this.isFull = isFull;
         }
@@ -108,6 +108,12 @@ final class QueuePoller implements Worker {
         /** Returns whether the consumer can leave its regular polls to the poller. */
         boolean isShared() {
             return probes != null;
+        }
+
+        /** Returns whether the last poll found several instances. */
+        boolean hasSeveralInstances() {
+            Contents known = contents;
+            return known != null && known.instances() > 1;
         }
 
         /** Returns whether a poll has found a reason to claim since {@link #served}. */

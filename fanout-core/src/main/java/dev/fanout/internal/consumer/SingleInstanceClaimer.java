@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class SingleInstanceClaimer {
 
-    private final ConsumerSpec spec;
     private final ItemClaimer itemClaimer;
     private final RetryClaimer retries;
     private final ItemLeases itemLeases;
@@ -29,8 +28,7 @@ final class SingleInstanceClaimer {
     /** The instance's limit as of the last round trip, or 0 if that was refused. */
     private int inFlightLimit;
 
-    SingleInstanceClaimer(ConsumerSpec spec, ItemSource source, OutcomeRecorder recorder) {
-        this.spec = spec;
+    SingleInstanceClaimer(ItemSource source, OutcomeRecorder recorder) {
         this.itemClaimer = source.claimer();
         this.retries = source.retries();
         this.itemLeases = source.leases();
@@ -38,7 +36,7 @@ final class SingleInstanceClaimer {
     }
 
     /** Stores the outcomes, except acknowledgements that this step may send with its claim. */
-    void settleOrDefer(boolean mayDefer) {
+    void settleOrDefer(ConsumerSpec spec, boolean mayDefer) {
         // A due retry needs the places that the acknowledgement frees.
         line = mayDefer && retries.dueIn(Bulkhead.OPEN) > 0 ? itemClaimer.namedInstance(spec) : null;
         if (line == null) {
@@ -60,7 +58,7 @@ final class SingleInstanceClaimer {
     }
 
     /** Acknowledges and claims. An instance with a rate limit, or in any unusual state, needs separate calls. */
-    List<Item> claim(int most) {
+    List<Item> claim(ConsumerSpec spec, int most) {
         Line named = Objects.requireNonNull(line);
         boolean isRateLimited = itemClaimer.isRateLimited();
         if (isRateLimited) {

@@ -17,7 +17,7 @@ class RoundRobinInstanceSelectorTest {
     private static final Line B = line(2);
     private static final Line C = line(3);
 
-    private final RoundRobinInstanceSelector instanceSelector = new RoundRobinInstanceSelector();
+    private final RoundRobinInstanceSelector instanceSelector = new RoundRobinInstanceSelector(line -> true);
 
     @Test
     void a_line_that_was_only_empty_is_claimed_from_like_a_plain_one_once_more() {

@@ -4,12 +4,16 @@ package dev.fanout.testkit.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Append;
+import dev.fanout.ConsumerSpec;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.InstanceSpec;
+import dev.fanout.Outcome;
 import dev.fanout.Queue;
 import dev.fanout.testkit.memory.MemoryTransaction;
+import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
 /** Each tenant's copy of a declared instance ends with the options of the latest release. */
@@ -39,6 +43,67 @@ class TenantCopiesTest extends VirtualScene {
         order(fanout, "acme", 50);
 
         assertOptions(fanout, "acme", 1);
+    }
+
+    @Test
+    void a_consumer_of_the_copies_leaves_other_instances_alone() {
+        Fanout<MemoryTransaction> fanout = release(8, 10);
+        Queue queue = fanout.queue("jobs");
+        queue.register(InstanceSpec.of("acme", "b"));
+        fanout.start();
+        order(fanout, "acme", 50);
+        List<String> handled = new CopyOnWriteArrayList<>();
+
+        queue.consume(ConsumerSpec.of(item -> {
+                    handled.add(item.tenant() + "/" + item.instance());
+                    return Outcome.applied();
+                })
+                .instanceOfAllTenants("a"));
+        order(fanout, "default", 50);
+        order(fanout, "acme", 50);
+
+        assertThat(handled).containsExactlyInAnyOrder("acme/a", "acme/a", "default/a");
+        assertThat(queue.claim(10, SECOND))
+                .isNotEmpty()
+                .allMatch(item -> item.instance().equals("b"));
+    }
+
+    @Test
+    void a_consumer_in_another_process_finds_a_later_tenant() {
+        Fanout<MemoryTransaction> enqueuer = release(8, 10);
+        enqueuer.start();
+        List<String> tenants = consumeTenants(release(8, 10));
+
+        order(enqueuer, "default", 50);
+        order(enqueuer, "acme", 50);
+        order(enqueuer, "default", 50);
+
+        assertThat(tenants).containsExactly("default", "acme", "default");
+    }
+
+    @Test
+    void a_consumer_of_all_tenants_needs_no_instance_of_the_default_tenant() {
+        Fanout<MemoryTransaction> enqueuer = Fanout.builder(connect()).stream("assets", s -> s.entities("asset"))
+                .child("jobs", c -> c.of("assets").queue())
+                .build();
+        enqueuer.queue("jobs").register(InstanceSpec.of("acme", "a"));
+        enqueuer.start();
+        List<String> tenants = consumeTenants(Fanout.builder(connect()).build());
+
+        order(enqueuer, "acme", 50);
+
+        assertThat(tenants).containsExactly("acme");
+    }
+
+    private static List<String> consumeTenants(Fanout<MemoryTransaction> fanout) {
+        List<String> tenants = new CopyOnWriteArrayList<>();
+        fanout.queue("jobs")
+                .consume(ConsumerSpec.of(item -> {
+                            tenants.add(item.tenant());
+                            return Outcome.applied();
+                        })
+                        .instanceOfAllTenants("a"));
+        return tenants;
     }
 
     private Fanout<MemoryTransaction> release(int inFlight, int minimum) {

@@ -30,7 +30,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -42,8 +41,10 @@ class JobRoundTripsTest {
     private static final int JOBS = 400;
 
     /** One item in flight makes the count independent of how threads are scheduled. */
-    @Test
-    void one_round_trip_acknowledges_a_job_and_fetches_the_next(TestDatabase database) throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void one_round_trip_acknowledges_a_job_and_fetches_the_next(boolean allTenants, TestDatabase database)
+            throws Exception {
         database.reset();
         try (TcpProxy proxy = TcpProxy.inFrontOf(database.jdbcUrl());
                 HikariDataSource pool = pool(proxy.jdbcUrl(), database);
@@ -61,12 +62,12 @@ class JobRoundTripsTest {
             CountDownLatch handled = new CountDownLatch(JOBS);
             long before = proxy.roundTrips();
 
+            ConsumerSpec consumer = ConsumerSpec.of(item -> {
+                handled.countDown();
+                return Outcome.applied();
+            });
             fanout.queue(QUEUE)
-                    .consume(ConsumerSpec.of(item -> {
-                                handled.countDown();
-                                return Outcome.applied();
-                            })
-                            .instance("worker"));
+                    .consume(allTenants ? consumer.instanceOfAllTenants("worker") : consumer.instance("worker"));
 
             assertThat(handled.await(Engines.PATIENCE.toSeconds(), TimeUnit.SECONDS))
                     .isTrue();
