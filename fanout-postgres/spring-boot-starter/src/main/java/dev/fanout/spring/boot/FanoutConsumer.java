@@ -28,8 +28,8 @@ import org.springframework.stereotype.Component;
  * least once, outside any transaction of the engine. The consumer starts and stops with the application context, and does not run
  * in append-only mode.
  *
- * <p>By default the starter registers one instance that receives the bean's event types for the default tenant. For one instance
- * per tenant, set {@link #tenant()} to {@link #ALL_TENANTS}. To consume instances that the application registers, set {@link #instance()} to {@link #ALL_INSTANCES}.
+ * <p>By default the starter gives each tenant an instance that receives the bean's event types. To consume instances that the
+ * application registers, set {@link #instance()} to {@link #ALL_INSTANCES}.
  *
  * <p>Every string attribute accepts <code>${...}</code> placeholders.
  */
@@ -45,7 +45,8 @@ public @interface FanoutConsumer {
 
     /**
      * The {@link #tenant()} that gives every tenant an instance, including tenants that appear later. The application must declare
-     * the queue, and no other bean may consume it.
+     * the queue, and no other bean may consume it. Unlike an empty tenant, it also works if a customizer declares the queue, and the
+     * bean takes the items of all the queue's instances.
      */
     String ALL_TENANTS = "*";
 
@@ -138,11 +139,14 @@ public @interface FanoutConsumer {
     String instance() default "default";
 
     /**
-     * The tenant of the instance. An instance receives no events of other tenants. If this attribute is empty and
-     * such an event occurs, the status shows the error {@code ignored_tenant}. Set it to {@code "default"} to ignore
-     * other tenants on purpose.
+     * The only tenant whose events the bean receives. If this attribute is empty, each tenant gets an instance at its next event,
+     * and {@link #inFlight()} and {@link #rate()} apply to each of them.
      *
-     * @return the tenant, {@link #ALL_TENANTS}, or empty for the default tenant
+     * <p>That needs a bean that sets {@link #stream()}, and is the application's only consumer of the queue. Any other bean without
+     * a tenant serves the default tenant, and another tenant's event causes the error {@code ignored_tenant}. Set {@code "default"}
+     * to ignore other tenants on purpose.
+     *
+     * @return the tenant, {@link #ALL_TENANTS}, or empty
      */
     String tenant() default "";
 
@@ -155,7 +159,8 @@ public @interface FanoutConsumer {
     String filter() default "";
 
     /**
-     * Whether a new instance starts at the oldest retained record instead of the tail.
+     * Whether a new instance starts at the oldest retained record instead of the tail. If {@link #tenant()} is empty, tenants other
+     * than the default one receive earlier events only if the queue is new too.
      *
      * @return true to start at the oldest retained record
      */

@@ -29,6 +29,7 @@ record ConsumedQueues(ApplicationContext context) {
                 .forEach(consumer -> {
                     String tenant = resolve(consumer.tenant());
                     if (tenant.equals(FanoutConsumer.ALL_TENANTS)
+                            || (tenant.isEmpty() && !resolve(consumer.stream()).isEmpty())
                             || resolve(consumer.instance()).equals(FanoutConsumer.ALL_INSTANCES)) {
                         tenants.addAll(queue.tenants("", LIMIT));
                     } else if (!tenant.isEmpty()) {

@@ -13,6 +13,7 @@ import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.internal.handlers.InvocableMethod.Role;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -33,10 +34,15 @@ record ConsumerDefinition(
         int concurrency,
         Duration lease) {
 
-    /** What the {@code tenant} attribute says. */
+    /** The tenants that a consumer serves. */
     enum Tenants {
+        /** The default tenant. The annotation names none, and the bean shares its queue or does not declare it. */
         UNSPECIFIED,
+        /** The tenant that the annotation names. */
         ONE,
+        /** Every tenant, because the annotation names none. Other instances of the queue keep their consumers. */
+        IMPLIED,
+        /** Every tenant and every instance, as the annotation demands. */
         ALL
     }
 
@@ -59,14 +65,33 @@ record ConsumerDefinition(
         };
         ChildSpec<Connection> queue = queue(bean, annotation);
         return new ConsumerDefinition(
+                bean, methods, queue, instance(bean, annotation, methods, concurrency), tenants, concurrency, lease);
+    }
+
+    /** Completes the definition once all consumers of the application are known. */
+    ConsumerDefinition among(List<ConsumerDefinition> all) {
+        long beans = all.stream()
+                .filter(one -> one.queue.name().equals(queue.name()))
+                .count();
+        boolean implied = tenants == Tenants.UNSPECIFIED && instance != null && queue.stream() != null && beans == 1;
+        // Only the queue's cursor finds the tenants of earlier events.
+        boolean readsLog = (implied || tenants == Tenants.ALL) && startsAtBeginning();
+        return new ConsumerDefinition(
                 bean,
                 methods,
-                // Only the queue's cursor finds the tenants of earlier events.
-                tenants == Tenants.ALL && annotation.fromBeginning() ? queue.fromBeginning() : queue,
-                instance(bean, annotation, methods, concurrency),
-                tenants,
+                readsLog ? queue.fromBeginning() : queue,
+                instance,
+                implied ? Tenants.IMPLIED : tenants,
                 concurrency,
                 lease);
+    }
+
+    boolean servesAllTenants() {
+        return tenants == Tenants.IMPLIED || tenants == Tenants.ALL;
+    }
+
+    boolean startsAtBeginning() {
+        return instance != null && instance.start() instanceof InstanceSpec.Start.Beginning;
     }
 
     private static EventRoutes methods(DeclaredBean bean, Class<?> type) {
@@ -206,8 +231,11 @@ record ConsumerDefinition(
                 };
         ConsumerSpec consumer =
                 ConsumerSpec.of(handler).concurrency(concurrency).lease(lease);
-        return instance == null || tenants == Tenants.ALL
-                ? consumer
+        if (instance == null || tenants == Tenants.ALL) {
+            return consumer;
+        }
+        return tenants == Tenants.IMPLIED
+                ? consumer.instanceOfAllTenants(instance.id())
                 : consumer.instance(instance.tenant(), instance.id());
     }
 }

@@ -14,7 +14,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Reports a consumer that names no tenant, when its queue passes an event of a handled type for another tenant. Thread-safe. */
+/**
+ * Reports a consumer that names no tenant and cannot serve them all, when its queue passes an event of a handled type for another
+ * tenant. Such a bean shares its queue with another, or does not declare it. Thread-safe.
+ */
 final class IgnoredTenants implements FanoutListener {
 
     private static final String KIND = "ignored_tenant";
@@ -33,7 +36,7 @@ final class IgnoredTenants implements FanoutListener {
         fanout = engine;
     }
 
-    /** Ends the problem of a consumer that now names its tenants. */
+    /** Ends the problem of a consumer that now serves all tenants, or names its own. */
     static void resolveIfFixed(Fanout<?> engine, ConsumerDefinition consumer) {
         InstanceSpec instance = consumer.instance();
         if (instance != null && consumer.tenants() != Tenants.UNSPECIFIED) {
@@ -81,7 +84,8 @@ final class IgnoredTenants implements FanoutListener {
         }
         String cause = consumer.bean() + " consumes only the default tenant, and has not received an event of type '"
                 + event.type() + "' of tenant '" + event.entity().tenant() + "'";
-        String remedy = "Set tenant = FanoutConsumer.ALL_TENANTS, or tenant = \"default\" to ignore other tenants";
+        String remedy =
+                "Give the bean a queue of its own and set stream, or set tenant = \"default\" to ignore other tenants";
         engine.report(new Problem(KIND, subject, Severity.ERROR, cause, remedy), UNTIL_RESOLVED);
         reportedAt.put(subject, now);
     }

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
@@ -101,10 +102,8 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
         InstanceSpec instance = definition.instance();
         try {
             if (instance != null
-                    && fanout.queue(definition.queue().name()).instances(instance.tenant(), 10_000).stream()
-                            .map(Queue.Instance::spec)
-                            .anyMatch(stored -> stored.id().equals(instance.id())
-                                    && !stored.filter().equals(instance.filter()))) {
+                    && stored(fanout.queue(definition.queue().name()), instance)
+                            .anyMatch(one -> !one.filter().equals(instance.filter()))) {
                 declare(definition, instance);
             }
         } catch (UnknownChildException notAttached) {
@@ -118,10 +117,30 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
         }
     }
 
+    private static Stream<InstanceSpec> stored(Queue queue, InstanceSpec instance) {
+        return queue.instances(instance.tenant(), 10_000).stream()
+                .map(Queue.Instance::spec)
+                .filter(one -> one.id().equals(instance.id()));
+    }
+
     private void declare(ConsumerDefinition definition, InstanceSpec instance) {
         Queue queue = fanout.queue(definition.queue().name());
-        if (definition.tenants() != ConsumerDefinition.Tenants.ALL) {
+        if (!definition.servesAllTenants()) {
             queue.declare(instance);
+            return;
+        }
+        if (definition.tenants() == ConsumerDefinition.Tenants.IMPLIED && definition.startsAtBeginning()) {
+            // The copies follow the queue's cursor, which reads the whole log only if the queue is new. From the
+            // beginning, they would run the old events that an existing queue has passed for other tenants.
+            try {
+                if (stored(queue, instance).findAny().isEmpty()) {
+                    queue.register(instance);
+                }
+            } finally { // during an outage too, or the queue would pass tenants that have no copy yet
+                queue.declareForAllTenants(InstanceSpec.of(instance.id())
+                        .inFlight(instance.inFlight())
+                        .filter(instance.filter()));
+            }
             return;
         }
         try {

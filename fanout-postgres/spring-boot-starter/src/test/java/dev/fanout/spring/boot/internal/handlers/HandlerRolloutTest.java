@@ -14,6 +14,7 @@ import dev.fanout.Status;
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
+import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.util.List;
@@ -174,12 +175,10 @@ class HandlerRolloutTest {
     }
 
     @Test
-    void anIgnoredTenantIsReportedAndAllTenantsIncludesLaterOnes() {
-        runner(OldMail.class).run(context -> {
+    void allTenantsIncludesEarlierEventsAndLaterTenants() {
+        runner(OldMail.class).withPropertyValues("tenant=default").run(context -> {
             place(context, "acme");
-            await().atMost(TIMEOUT)
-                    .untilAsserted(() -> assertThat(problems(context)).containsExactly("ignored_tenant"));
-            assertThat(engine(context).status().problems().get(0).cause()).contains("OldMail", "acme");
+            Drained.await(engine(context), TIMEOUT);
         });
         runner(OldMail.class)
                 .withPropertyValues("tenant=" + FanoutConsumer.ALL_TENANTS)
