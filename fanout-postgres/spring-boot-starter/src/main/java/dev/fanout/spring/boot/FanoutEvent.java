@@ -20,6 +20,11 @@ import java.lang.annotation.Target;
  * <p>The {@link EventAppender} appends the event in the publisher's thread and transaction: at once, or just before the
  * commit with {@code fanout.publish=at-commit}. Publishing without a
  * transaction fails, unless you set {@link #fallbackTransaction}. A failed append marks the transaction rollback-only. The class must not extend {@code ApplicationEvent}.
+ *
+ * <p>A method that takes this class also receives each subclass that has an annotation of its own, unless another method of the
+ * same handler takes that subclass. fanout finds the subclasses in the application's packages and in the package of the base
+ * class. A subclass that only inherits the annotation shares the event type, and so arrives as the base class, unless the codec
+ * stores the class, as with {@code @JsonTypeInfo}.
  */
 @Documented
 @Inherited

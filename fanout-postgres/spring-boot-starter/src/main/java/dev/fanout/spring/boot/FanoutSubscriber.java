@@ -44,7 +44,8 @@ public @interface FanoutSubscriber {
     /**
      * The event types: exact ({@code order.placed}), by prefix ({@code order.*}) or all ({@code *}).
      *
-     * @return types or patterns; if empty, the type in the {@link FanoutEvent} annotation of the payload's class, or else all
+     * @return types or patterns; if empty, the type in the {@link FanoutEvent} annotation of the payload's class, or else all. The
+     *     types of annotated subclasses count too, unless another method of the bean subscribes to them
      */
     String[] types() default {};
 

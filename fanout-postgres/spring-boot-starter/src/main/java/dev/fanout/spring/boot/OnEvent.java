@@ -38,7 +38,8 @@ public @interface OnEvent {
      * The event types: exact ({@code order.placed}), by prefix ({@code order.*}) or all ({@code *}). Each event goes to one method:
      * an exact type wins over a prefix, and a longer prefix over a shorter one. Accepts <code>${...}</code> placeholders.
      *
-     * @return types or patterns; if empty, the type in the {@link FanoutEvent} annotation of the payload's class
+     * @return types or patterns; if empty, the type in the {@link FanoutEvent} annotation of the payload's class, and the types of
+     *     its annotated subclasses that have no closer method in the bean
      */
     String[] value() default {};
 }

@@ -11,6 +11,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
+import dev.fanout.spring.boot.internal.handlers.EventClasses;
 import dev.fanout.spring.boot.internal.handlers.HandlerRegistry;
 import dev.fanout.spring.boot.internal.transaction.HibernateTenancy;
 import java.lang.reflect.Method;
@@ -85,11 +86,15 @@ public final class HandlerChecks implements SmartInitializingSingleton {
     }
 
     private void checkPayload(String bean, Class<?> owner, Method method) {
+        OnEvent onEvent = AnnotatedElementUtils.findMergedAnnotation(method, OnEvent.class);
         for (Type parameter : method.getGenericParameterTypes()) {
             Type resolved = GenericTypeResolver.resolveType(parameter, owner);
             try {
                 if (!NOT_DECODED.contains(resolved)) {
                     codec.checkDecodable(resolved);
+                    if (onEvent != null && onEvent.value().length == 0) {
+                        EventClasses.subclassesByType(resolved, beans).values().forEach(codec::checkDecodable);
+                    }
                 }
             } catch (CodecException undecodable) {
                 throw new StartRefusedException(

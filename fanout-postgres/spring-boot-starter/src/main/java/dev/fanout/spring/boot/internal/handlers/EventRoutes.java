@@ -105,8 +105,12 @@ final class EventRoutes {
 
     private static List<Route> routes(DeclaredBean bean, Class<?> type, Role role, List<Method> methods) {
         Map<String, Route> routes = new TreeMap<>();
+        List<InvocableMethod> byClass = new ArrayList<>();
         for (Method method : methods) {
             InvocableMethod handler = InvocableMethod.onEvent(bean, type, method, role);
+            if (annotationOf(method).value().length == 0) {
+                byClass.add(handler);
+            }
             for (String pattern : patternsOf(bean, type, method)) {
                 Route route = route(bean, pattern, handler);
                 Route other = routes.putIfAbsent(route.pattern(), route);
@@ -118,11 +122,28 @@ final class EventRoutes {
                 }
             }
         }
+        // A subclass without a method of its own goes to that of its closest base class.
+        byClass.sort(Comparator.comparingInt(handler -> -depth(handler.payloadClass())));
+        for (InvocableMethod handler : byClass) {
+            EventClasses.subclassesByType(Objects.requireNonNull(handler.payloadType()), bean.factory())
+                    .forEach((eventType, subclass) -> {
+                        Route route = route(bean, eventType.replace("*", "\\*"), handler.decodingTo(subclass));
+                        routes.putIfAbsent(route.pattern(), route);
+                    });
+        }
         return routes.values().stream().sorted(MOST_SPECIFIC_FIRST).toList();
     }
 
+    private static int depth(@Nullable Class<?> type) {
+        return type == null ? 0 : 1 + depth(type.getSuperclass());
+    }
+
+    private static OnEvent annotationOf(Method method) {
+        return Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(method, OnEvent.class));
+    }
+
     private static List<String> patternsOf(DeclaredBean bean, Class<?> type, Method method) {
-        OnEvent annotation = Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(method, OnEvent.class));
+        OnEvent annotation = annotationOf(method);
         if (annotation.value().length > 0) {
             return List.of(annotation.value());
         }

@@ -8,20 +8,21 @@ import dev.fanout.Fanout;
 import dev.fanout.Filter;
 import dev.fanout.Subscriber;
 import dev.fanout.Subscription;
-import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutSubscriber;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.MethodIntrospector;
-import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.util.ReflectionUtils.MethodFilter;
 
@@ -39,6 +40,7 @@ final class SubscriberMethod implements Subscriber {
     private final InvocableMethod handler;
     private final InvocableMethod gapHandler;
     private final @Nullable Type payload;
+    private final Map<String, InvocableMethod> bySubclassType = new TreeMap<>();
     private final String stream;
     private final Filter filter;
     private final @Nullable String tenant;
@@ -66,13 +68,22 @@ final class SubscriberMethod implements Subscriber {
                 InvocableMethod.onGap(bean, bean.type(), gapMethods.get(0)).invocableOn(bean, instance);
         this.payload = handler.payloadType();
         this.stream = bean.text("stream", annotation.stream());
-        this.filter = filter(bean, method, annotation.types(), payload);
+        if (payload != null && annotation.types().length == 0) {
+            EventClasses.subclassesByType(payload, bean.factory()).forEach((type, subclass) -> {
+                if (EventRoutes.annotated(bean, FanoutSubscriber.class).stream()
+                        .noneMatch(other -> isCloser(other, annotation, type))) {
+                    bySubclassType.put(type, handler.decodingTo(subclass));
+                }
+            });
+        }
+        this.filter = filter(method, annotation.types());
         String only = bean.attribute(
                 "tenant", annotation.tenant(), text -> text.isEmpty() ? text : EntityRef.checkTenant(text));
         this.tenant = only.isEmpty() ? null : only;
         try {
             if (payload != null) {
                 fanout.codec().checkDecodable(payload);
+                bySubclassType.values().forEach(one -> fanout.codec().checkDecodable(one.payloadClass()));
             }
         } catch (CodecException undecodable) {
             throw bean.refused(method, String.valueOf(undecodable.getMessage()));
@@ -95,13 +106,32 @@ final class SubscriberMethod implements Subscriber {
         return List.copyOf(MethodIntrospector.selectMethods(owner, named));
     }
 
-    private static Filter filter(DeclaredBean bean, Method method, String[] types, @Nullable Type payload) {
+    /** Returns whether another subscriber of the bean names a subclass's event type, or receives it through a closer class. */
+    private boolean isCloser(Method other, FanoutSubscriber own, String type) {
+        FanoutSubscriber annotation = annotationOf(other);
+        if (!bean.text("stream", annotation.stream()).equals(stream)
+                || !annotation.tenant().equals(own.tenant())) {
+            return false;
+        }
+        if (annotation.types().length > 0) {
+            return Arrays.stream(annotation.types())
+                    .anyMatch(text -> bean.text("types", text).equals(type));
+        }
+        Class<?> taken = InvocableMethod.subscriber(bean, bean.type(), other).payloadClass();
+        return type.equals(EventClasses.typeOf(taken))
+                || (!taken.isAssignableFrom(handler.payloadClass())
+                        && handler.payloadClass().isAssignableFrom(taken)
+                        && EventClasses.subclassesByType(taken, bean.factory()).containsKey(type));
+    }
+
+    private Filter filter(Method method, String[] types) {
         String[] patterns =
                 Arrays.stream(types).map(type -> bean.text("types", type)).toArray(String[]::new);
-        if (patterns.length == 0 && payload != null) {
-            FanoutEvent event = AnnotatedElementUtils.findMergedAnnotation(
-                    ResolvableType.forType(payload).toClass(), FanoutEvent.class);
-            patterns = event == null ? patterns : new String[] {event.type().replace("*", "\\*")};
+        String own = EventClasses.typeOf(handler.payloadClass());
+        if (patterns.length == 0 && own != null) {
+            patterns = Stream.concat(Stream.of(own), bySubclassType.keySet().stream())
+                    .map(type -> type.replace("*", "\\*"))
+                    .toArray(String[]::new);
         }
         try {
             return patterns.length == 0 || List.of(patterns).contains("*")
@@ -159,7 +189,7 @@ final class SubscriberMethod implements Subscriber {
         if (event.erased() && payload != null) {
             gapHandler.gap(instance, Gap.ERASURE);
         } else {
-            handler.handle(instance, event, null);
+            bySubclassType.getOrDefault(event.type(), handler).handle(instance, event, null);
         }
     }
 

@@ -39,7 +39,7 @@ public final class UnstoredEventListener implements ApplicationListener<PayloadA
             if (!checked.add(type)) {
                 return;
             }
-            context.getBeanProvider(HandlerRegistry.class).forEach(registry -> EventSubclasses.check(type, registry));
+            checkFound(type, context);
             if (BeanFactoryUtils.beanNamesForTypeIncludingAncestors(context, PublishedEventListener.class, true, false)
                             .length
                     == 0) {
@@ -54,6 +54,22 @@ public final class UnstoredEventListener implements ApplicationListener<PayloadA
                 && !hasListener(context, event)) {
             LOG.warn(
                     "{} was published, but is not stored, so its handlers do not receive it. Add @FanoutEvent to the class, or append it with EventAppender",
+                    type.getName());
+        }
+    }
+
+    /** The start finds a subclass only in the packages that it scans. */
+    private static void checkFound(Class<?> type, AbstractApplicationContext context) {
+        Class<?> base = type.getSuperclass();
+        String baseType = EventClasses.typeOf(base);
+        String ownType = EventClasses.typeOf(type);
+        if (baseType != null
+                && !baseType.equals(ownType)
+                && context.getBeanProvider(HandlerRegistry.class).stream().anyMatch(registry -> registry.takes(base))
+                && !EventClasses.subclassesByType(base, context.getBeanFactory())
+                        .containsKey(ownType)) {
+            LOG.warn(
+                    "{} is outside the application's packages, so the handlers of its base class do not receive it. Add its package with @AutoConfigurationPackage",
                     type.getName());
         }
     }

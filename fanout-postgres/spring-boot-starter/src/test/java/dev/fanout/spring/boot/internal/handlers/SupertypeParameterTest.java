@@ -97,7 +97,7 @@ class SupertypeParameterTest {
                     .hasSize(3)
                     .isEqualTo(app.context().getBean(Listeners.class).received);
             assertThat(app.context().getBean(TakesAnnotatedClass.class).received.get("annotated"))
-                    .containsExactly(Allowed.class);
+                    .containsExactlyInAnyOrder(Allowed.class, Extended.class);
         }
     }
 
