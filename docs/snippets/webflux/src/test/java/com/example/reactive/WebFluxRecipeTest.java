@@ -61,7 +61,7 @@ import reactor.core.publisher.Mono;
 class WebFluxRecipeTest {
 
     private static final Path PAGE = Path.of("..", "..", "recipes", "publish-from-webflux.md");
-    private static final String NO_ENGINE = "fanout does not run";
+    private static final String NO_ENGINE = "would receive no event";
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @EnableAutoConfiguration
@@ -179,16 +179,10 @@ class WebFluxRecipeTest {
     }
 
     @Test
-    void without_the_pool_bean_there_is_no_engine_and_one_warning(CapturedOutput log) throws IOException {
-        try (var application = start(Orders.class, Plain.class)) {
-            assertThat(log.getAll())
-                    .containsOnlyOnce(NO_ENGINE)
-                    .containsOnlyOnce("docs/recipes/publish-from-webflux.md");
-            assertThat(application.getEnvironment().getProperty("spring.datasource.url"))
-                    .isNotEmpty();
-            assertThat(application.getBeanNamesForType(DataSource.class)).isEmpty();
-            assertThat(application.getBeanNamesForType(Fanout.class)).isEmpty();
-        }
+    void without_the_pool_bean_the_start_is_refused() {
+        assertThatThrownBy(() -> start(Orders.class, Plain.class).close())
+                .isInstanceOf(StartRefusedException.class)
+                .hasMessageContainingAll("Plain", NO_ENGINE, "docs/recipes/publish-from-webflux.md");
     }
 
     static class Plain {
@@ -200,6 +194,7 @@ class WebFluxRecipeTest {
     void an_application_that_needs_no_engine_gets_no_warning(CapturedOutput log) throws IOException {
         start(Orders.class).close();
         builder(Orders.class, Plain.class).run("--fanout.enabled=false").close();
+        builder(Orders.class, Plain.class).run("--fanout.append-only=true").close();
 
         assertThat(log.getAll()).doesNotContain(NO_ENGINE);
     }

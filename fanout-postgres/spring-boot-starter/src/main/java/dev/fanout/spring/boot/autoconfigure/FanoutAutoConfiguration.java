@@ -39,8 +39,10 @@ import org.springframework.boot.sql.init.dependency.DatabaseInitializationDepend
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportRuntimeHints;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.annotation.Order;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
@@ -75,8 +77,8 @@ public final class FanoutAutoConfiguration {
 
     @Bean
     @ConditionalOnClass(name = MissingDataSource.R2DBC)
-    MissingDataSource fanoutMissingDataSource(ConfigurableApplicationContext context) {
-        return new MissingDataSource(context.getBeanFactory(), context.getEnvironment());
+    MissingDataSource fanoutMissingDataSource(ConfigurableApplicationContext context, FanoutProperties properties) {
+        return new MissingDataSource(context.getBeanFactory(), context.getEnvironment(), properties.appendOnly());
     }
 
     /** A customizer, so that an application that builds the engine itself also applies it. */
@@ -101,10 +103,18 @@ public final class FanoutAutoConfiguration {
         return builder -> context.ifAvailable(builder::deliveryContext);
     }
 
+    /** Precedes the engine, which would store a retention of 30 as milliseconds. Lazy, because a context may have no engine. */
+    @Bean
+    @Lazy
+    AmbiguousValues fanoutAmbiguousValues(FanoutProperties properties, ConfigurableApplicationContext context) {
+        return AmbiguousValues.check(properties, context.getEnvironment());
+    }
+
     /** Several data sources without a marked or primary one fail the start. Backing off would leave projections silently idle. */
     @Bean
     @ConditionalOnMissingBean(Fanout.class)
     @ConditionalOnBean(DataSource.class)
+    @DependsOn("fanoutAmbiguousValues")
     @DependsOnDatabaseInitialization
     Fanout<Connection> fanout(
             ConfigurableApplicationContext context, FanoutProperties properties, ListenerBeans listeners) {
@@ -129,9 +139,9 @@ public final class FanoutAutoConfiguration {
 
     @Bean
     @ConditionalOnSingleCandidate(Fanout.class)
+    @DependsOn("fanoutAmbiguousValues")
     FanoutLifecycle fanoutLifecycle(
             Fanout<?> fanout, FanoutProperties properties, ConfigurableApplicationContext context) {
-        AmbiguousValues.check(properties, context.getEnvironment());
         return new FanoutLifecycle(fanout, properties, context);
     }
 

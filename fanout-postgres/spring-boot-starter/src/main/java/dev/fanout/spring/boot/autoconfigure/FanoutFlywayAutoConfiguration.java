@@ -3,6 +3,7 @@ package dev.fanout.spring.boot.autoconfigure;
 
 import dev.fanout.StreamSpec;
 import dev.fanout.postgres.flyway.FanoutCallback;
+import dev.fanout.spring.boot.internal.AmbiguousValues;
 import dev.fanout.spring.boot.internal.ConditionalOnSwitch;
 import dev.fanout.spring.boot.internal.DataSourceSelection;
 import dev.fanout.spring.boot.internal.FanoutProperties;
@@ -42,6 +43,7 @@ public final class FanoutFlywayAutoConfiguration {
         @Bean
         @Lazy
         Callback fanoutFlywayCallback(FanoutProperties properties, ListableBeanFactory beans) {
+            beans.getBeanProvider(AmbiguousValues.class).getIfAvailable(); // refuses before Flyway stores the streams
             List<StreamSpec> streams = properties.streams().entrySet().stream()
                     .map(stream -> PropertyMapping.stream(stream.getKey(), stream.getValue()))
                     .filter(stream -> !stream.entityTypes().isEmpty())

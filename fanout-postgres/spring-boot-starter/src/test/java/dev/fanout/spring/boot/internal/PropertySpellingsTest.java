@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.Fanout;
+import dev.fanout.StartRefusedException;
 import dev.fanout.spring.boot.EventAppender;
 import dev.fanout.spring.boot.autoconfigure.FanoutAutoConfiguration;
 import dev.fanout.spring.boot.internal.console.ConsoleProperties;
@@ -42,6 +43,7 @@ import org.springframework.context.annotation.ConfigurationClassPostProcessor;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.core.io.ClassPathResource;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.mock.env.MockEnvironment;
 import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.util.ClassUtils;
@@ -96,7 +98,7 @@ class PropertySpellingsTest {
 
     @ParameterizedTest
     @MethodSource("byType")
-    void spellings_bind_alike_and_only_a_missing_unit_warns(List<Property> properties, CapturedOutput output) {
+    void spellings_bind_alike_and_a_missing_unit_is_refused(List<Property> properties, CapturedOutput output) {
         List<String> names = properties.stream()
                 .map(property -> property.name().replace(".tables", ".tables[0].key"))
                 .toList();
@@ -116,14 +118,15 @@ class PropertySpellingsTest {
         system.getPropertySources()
                 .addFirst(new SystemEnvironmentPropertySource("systemEnvironment", values(variables, usual)));
         assertThat(bind(system)).isEqualTo(expected);
-        assertThat(output.getAll()).doesNotContain("has no unit", "as one key");
+        assertThat(output.getAll()).doesNotContain("as one key");
 
         if (properties.get(0).type().equals("Duration")) {
-            for (Object bare : List.<Object>of("120000", 120_000, "${unset:120000}")) {
-                int start = output.length();
-                assertThat(bind(environment(values(names, bare)))).isEqualTo(expected);
-                String logged = output.getAll().substring(start);
-                names.forEach(name -> assertThat(logged).containsOnlyOnce(name + ": 120000 has no unit"));
+            for (String name : names) {
+                for (Object bare : List.<Object>of("120000", 120_000, "${unset:120000}")) {
+                    assertThatThrownBy(() -> bind(environment(Map.of(name, bare))))
+                            .isInstanceOf(StartRefusedException.class)
+                            .hasMessageContaining(name + ": 120000 has no unit");
+                }
             }
         }
     }
@@ -167,29 +170,61 @@ class PropertySpellingsTest {
     }
 
     @Test
-    void each_step_of_a_schedule_needs_a_unit_but_zero_does_not(CapturedOutput output) {
-        bind(environment(Map.of("fanout.retry-schedule", "1s, 30", "fanout.linger", "0")));
-        bind(environment(Map.of("fanout.retry-schedule[0]", "1s", "fanout.retry-schedule[1]", 40)));
+    void each_step_of_a_schedule_needs_a_unit_but_zero_does_not() {
+        bind(environment(Map.of("fanout.linger", "0")));
 
-        assertThat(output.getAll())
-                .containsOnlyOnce("fanout.retry-schedule: 30 has no unit")
-                .contains("fanout.retry-schedule[1]: 40")
-                .containsOnlyOnce("40 has no unit")
-                .doesNotContain("fanout.linger:");
+        assertThatThrownBy(() -> bind(environment(Map.of("fanout.retry-schedule", "1s, 30"))))
+                .hasMessageContaining("fanout.retry-schedule: 30 has no unit");
+        assertThatThrownBy(() ->
+                        bind(environment(Map.of("fanout.retry-schedule[0]", "1s", "fanout.retry-schedule[1]", 40))))
+                .hasMessageContaining("fanout.retry-schedule[1]: 40 has no unit");
     }
 
     @Test
-    void an_application_with_ambiguous_values_starts_and_warns(CapturedOutput output) {
-        new ApplicationContextRunner()
-                .withConfiguration(AutoConfigurations.of(FanoutAutoConfiguration.class))
-                .withBean(
-                        Fanout.class, () -> Fanout.builder(MemoryStore.create()).build())
-                .withPropertyValues("fanout.handler-timeout=60", "fanout.mdc-keys=a b,c;d,e\nf")
+    void an_application_with_ambiguous_keys_starts_and_warns(CapturedOutput output) {
+        withOwnEngine()
+                .withPropertyValues("fanout.mdc-keys=a b,c;d,e\nf")
                 .run(context -> assertThat(context).hasNotFailed());
 
         assertThat(output.getAll())
-                .containsOnlyOnce("fanout.handler-timeout: 60 has no unit")
-                .contains("fanout.mdc-keys: 'a b'", "fanout.mdc-keys: 'c;d'", "fanout.mdc-keys: 'e\\nf'");
+                .containsOnlyOnce("fanout.mdc-keys: 'a b'")
+                .contains("fanout.mdc-keys: 'c;d'", "fanout.mdc-keys: 'e\\nf'");
+    }
+
+    @Test
+    void a_missing_unit_refuses_the_start_before_the_database_is_used() {
+        // This data source has no URL, so any use of it would cause another failure.
+        ApplicationContextRunner withDataSource =
+                withoutEngine().withBean(DataSource.class, DriverManagerDataSource::new);
+
+        for (ApplicationContextRunner runner : List.of(withOwnEngine(), withDataSource)) {
+            runner.withPropertyValues("fanout.stream-retention=30")
+                    .run(
+                            context -> assertThat(context)
+                                    .getFailure()
+                                    .rootCause()
+                                    .hasMessage(
+                                            "fanout.stream-retention: 30 has no unit; write 30s for seconds, or 30ms for milliseconds"));
+        }
+    }
+
+    @Test
+    void a_missing_unit_does_not_matter_without_an_engine() {
+        for (ApplicationContextRunner runner :
+                List.of(withoutEngine(), withOwnEngine().withPropertyValues("fanout.enabled=false"))) {
+            runner.withPropertyValues("fanout.stream-retention=30")
+                    .run(context -> assertThat(context).hasNotFailed());
+        }
+    }
+
+    private static ApplicationContextRunner withoutEngine() {
+        return new ApplicationContextRunner().withConfiguration(AutoConfigurations.of(FanoutAutoConfiguration.class));
+    }
+
+    private static ApplicationContextRunner withOwnEngine() {
+        return withoutEngine()
+                .withBean(
+                        Fanout.class, () -> Fanout.builder(MemoryStore.create()).build());
     }
 
     private static void assertSameBeans(List<String> names, List<Object> spellings) {

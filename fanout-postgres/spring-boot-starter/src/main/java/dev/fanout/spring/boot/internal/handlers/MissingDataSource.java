@@ -2,44 +2,46 @@
 package dev.fanout.spring.boot.internal.handlers;
 
 import dev.fanout.Fanout;
+import dev.fanout.StartRefusedException;
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.FanoutSubscriber;
 import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.env.PropertyResolver;
 import org.springframework.util.ClassUtils;
 
-/** Warns at the start if handlers have no engine, because Spring Boot creates no {@code DataSource} beside R2DBC. */
+/** Refuses the start if handlers have no engine, because Spring Boot creates no {@code DataSource} beside R2DBC. */
 public final class MissingDataSource implements SmartInitializingSingleton {
 
     /** The name of the type whose bean turns off Spring Boot's {@code DataSource}. */
     public static final String R2DBC = "io.r2dbc.spi.ConnectionFactory";
 
-    private static final Logger LOG = LoggerFactory.getLogger(MissingDataSource.class);
-
     private final ConfigurableListableBeanFactory factory;
     private final PropertyResolver properties;
+    private final boolean appendOnly;
 
     /**
      * Creates the check.
      *
      * @param factory the application's beans
      * @param properties resolves placeholders
+     * @param appendOnly whether the handlers are meant to run in other processes
      */
-    public MissingDataSource(ConfigurableListableBeanFactory factory, PropertyResolver properties) {
+    public MissingDataSource(ConfigurableListableBeanFactory factory, PropertyResolver properties, boolean appendOnly) {
         this.factory = factory;
         this.properties = properties;
+        this.appendOnly = appendOnly;
     }
 
     @Override
     public void afterSingletonsInstantiated() {
-        if (hasBean(Fanout.class) || !hasBean(ClassUtils.resolveClassName(R2DBC, factory.getBeanClassLoader()))) {
+        if (appendOnly
+                || hasBean(Fanout.class)
+                || !hasBean(ClassUtils.resolveClassName(R2DBC, factory.getBeanClassLoader()))) {
             return;
         }
         List<String> idle = DeclaredBean.all(factory, properties).stream()
@@ -47,11 +49,9 @@ public final class MissingDataSource implements SmartInitializingSingleton {
                 .map(DeclaredBean::name)
                 .toList();
         if (!idle.isEmpty()) {
-            LOG.warn(
-                    "fanout does not run, so the beans {} receive no event: it needs a JDBC DataSource, and Spring Boot"
-                            + " ignores spring.datasource.url beside R2DBC. Define a DataSource bean as in"
-                            + " docs/recipes/publish-from-webflux.md, or set fanout.enabled=false",
-                    idle);
+            throw new StartRefusedException("the beans " + idle + " would receive no event, because fanout needs a JDBC"
+                    + " DataSource, and Spring Boot ignores spring.datasource.url beside R2DBC; define a DataSource bean as in"
+                    + " docs/recipes/publish-from-webflux.md, or set fanout.enabled=false");
         }
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.handlers;
 
+import dev.fanout.StartRefusedException;
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.FanoutProjection;
@@ -8,35 +9,28 @@ import dev.fanout.spring.boot.FanoutSubscriber;
 import java.lang.annotation.Annotation;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationContextAware;
-import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 
 /**
- * Warns, once per bean, about annotations that fanout could not see when it read the bean definitions. The definition of a lazy
- * bean shows only the return type of its {@code @Bean} method, and a built engine takes no further handler. Thread-safe.
+ * Refuses annotations that fanout could not see when it read the bean definitions. The definition of a lazy bean shows only the
+ * return type of its {@code @Bean} method, and a built engine takes no further handler. The refusal fails the start before any
+ * delivery, or the creation of a bean that is first needed later. Thread-safe.
  */
-public final class UndeclaredHandlers
-        implements BeanPostProcessor, ApplicationContextAware, ApplicationListener<ContextRefreshedEvent> {
-
-    private static final Logger LOG = LoggerFactory.getLogger(UndeclaredHandlers.class);
+public final class UndeclaredHandlers implements BeanPostProcessor, ApplicationContextAware, SmartLifecycle {
 
     private record Declared(List<DeclaredBean> children, List<DeclaredBean> handlers, List<DeclaredBean> subscribers) {}
 
     private final Set<DeclaredBean> created = ConcurrentHashMap.newKeySet();
-    private final Queue<DeclaredBean> unchecked = new ConcurrentLinkedQueue<>();
     private @Nullable ConfigurableApplicationContext context;
     private volatile @Nullable Declared declared;
 
@@ -53,20 +47,22 @@ public final class UndeclaredHandlers
         if (context != null && context.containsBeanDefinition(name)) {
             DeclaredBean bean = new DeclaredBean(
                     name, DeclaredBean.targetClass(instance), context.getBeanFactory(), context.getEnvironment(), null);
-            if (created.add(bean)) {
-                unchecked.add(bean);
-                checkCreatedBeans();
+            Declared known = created.add(bean) ? declared : null;
+            try {
+                if (known != null) {
+                    check(bean, known);
+                }
+            } catch (StartRefusedException refusal) {
+                created.remove(bean); // so that the next attempt fails too
+                throw refusal;
             }
         }
         return instance;
     }
 
     @Override
-    public void onApplicationEvent(ContextRefreshedEvent event) {
-        ApplicationContext refreshed = event.getApplicationContext();
-        if (!refreshed.equals(context)) {
-            return;
-        }
+    public void start() {
+        ApplicationContext refreshed = Objects.requireNonNull(context);
         HandlerRegistry registry = refreshed.getBean(HandlerRegistry.class);
         Declared found = new Declared(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
         registry.projections().forEach(one -> found.children().add(one.bean()));
@@ -77,22 +73,30 @@ public final class UndeclaredHandlers
                 .getBeanProvider(SubscriberBeans.class)
                 .ifUnique(one -> found.subscribers().addAll(one.beans()));
         declared = found;
-        checkCreatedBeans();
+        created.forEach(bean -> check(bean, found));
     }
 
-    private void checkCreatedBeans() {
-        Declared known = declared;
-        if (known == null) {
-            return;
-        }
-        for (DeclaredBean bean = unchecked.poll(); bean != null; bean = unchecked.poll()) {
-            check(bean, FanoutProjection.class, known.children());
-            check(bean, FanoutConsumer.class, known.children());
-            checkMethods(bean, FanoutProjection.class, known.children());
-            checkMethods(bean, FanoutConsumer.class, known.children());
-            check(bean, FanoutHandler.class, known.handlers());
-            check(bean, FanoutSubscriber.class, known.subscribers());
-        }
+    /** Does nothing, because the checks continue after a restart. */
+    @Override
+    public void stop() {}
+
+    @Override
+    public boolean isRunning() {
+        return declared != null;
+    }
+
+    @Override
+    public int getPhase() {
+        return Integer.MIN_VALUE;
+    }
+
+    private void check(DeclaredBean bean, Declared known) {
+        check(bean, FanoutProjection.class, known.children());
+        check(bean, FanoutConsumer.class, known.children());
+        checkMethods(bean, FanoutProjection.class, known.children());
+        checkMethods(bean, FanoutConsumer.class, known.children());
+        check(bean, FanoutHandler.class, known.handlers());
+        check(bean, FanoutSubscriber.class, known.subscribers());
     }
 
     /** These annotations compile on any method, but apply only to one that returns a bean. */
@@ -101,25 +105,30 @@ public final class UndeclaredHandlers
         EventRoutes.annotated(bean, annotation).stream()
                 .filter(method -> !AnnotatedElementUtils.hasAnnotation(method, Bean.class))
                 .filter(method -> declared.stream().noneMatch(one -> method.equals(one.factoryMethod())))
-                .forEach(method -> LOG.warn(
-                        "{} has @{} on its method {}, which fanout never calls. Move the annotation to the class, and add @OnEvent to the method",
-                        bean,
-                        annotation.getSimpleName(),
-                        method.getName()));
+                .findFirst()
+                .ifPresent(method -> {
+                    throw bean.refused(
+                            method,
+                            "fanout would never call it, because @" + annotation.getSimpleName()
+                                    + " applies only to a class or a @Bean method; move the annotation to the class and add @OnEvent to the method, or add @Bean");
+                });
     }
 
-    private static void check(DeclaredBean bean, Class<? extends Annotation> annotation, List<DeclaredBean> declared) {
+    private void check(DeclaredBean bean, Class<? extends Annotation> annotation, List<DeclaredBean> declared) {
         boolean annotated = (annotation == FanoutProjection.class || annotation == FanoutConsumer.class)
                 ? AnnotatedElementUtils.hasAnnotation(bean.type(), annotation)
                 : !EventRoutes.annotated(bean, annotation).isEmpty();
-        // A scoped proxy or a second @Bean method can expose a declared bean under another name.
-        if (annotated
-                && declared.stream().noneMatch(one -> one.name().equals(bean.name()) || one.type() == bean.type())) {
-            LOG.warn(
-                    "{} has @{}, but fanout never calls it, because the bean's declared type lacks that annotation. Declare {} as the return type of the @Bean method",
-                    bean,
-                    annotation.getSimpleName(),
-                    bean.type().getSimpleName());
+        if (annotated && declared.stream().noneMatch(one -> isSame(one, bean))) {
+            throw bean.refused(
+                    "fanout would never call it, because the bean's declared type lacks @" + annotation.getSimpleName()
+                            + "; declare " + bean.type().getSimpleName() + " as the return type of the @Bean method");
         }
+    }
+
+    /** A scoped proxy or a second {@code @Bean} method can expose a declared bean under another name. */
+    private boolean isSame(DeclaredBean one, DeclaredBean bean) {
+        return one.name().equals(bean.name())
+                || one.type() == bean.type()
+                || created.stream().anyMatch(other -> other.name().equals(one.name()) && other.type() == bean.type());
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.ChildSpec;
+import dev.fanout.StartRefusedException;
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
@@ -19,19 +20,15 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.context.properties.bind.Binder;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.core.io.DefaultResourceLoader;
 import org.springframework.mock.env.MockEnvironment;
 
 /** Each spelling of an annotation attribute gives the same result as the usual one, or a message that names the attribute. */
-@ExtendWith(OutputCaptureExtension.class)
 class AttributeSpellingsTest {
 
     /** Names and expressions, which have one spelling. */
@@ -116,14 +113,14 @@ class AttributeSpellingsTest {
 
     @ParameterizedTest
     @MethodSource("parsedAttributes")
-    void spellings_declare_the_same_or_name_the_attribute(Method attribute, CapturedOutput output) {
+    void spellings_declare_the_same_or_name_the_attribute(Method attribute) {
         String named = "attribute " + attribute.getName();
         switch (attribute.getName()) {
             case "delay", "lease", "retrySchedule", "timeout" -> {
                 assertAlike(attribute, "2m", "120S", " 2m ", "PT2M", "pt2m", "+120000ms");
-                assertThat(output.getAll()).doesNotContain("has no unit");
-                assertAlike(attribute, "2m", "120000");
-                assertThat(output.getAll()).containsOnlyOnce(named + ": 120000 has no unit");
+                assertThatThrownBy(() -> declare(attribute, "120000"))
+                        .isInstanceOf(StartRefusedException.class)
+                        .hasMessageContaining(named + ": 120000 has no unit; write 120000s");
                 assertThatThrownBy(() -> declare(attribute, "2 minutes")).hasMessageContaining(named);
             }
             case "concurrency", "inFlight", "maxAttempts", "maxBatch" -> {
@@ -143,10 +140,12 @@ class AttributeSpellingsTest {
     }
 
     @Test
-    void the_warning_of_a_missing_unit_names_the_handler(CapturedOutput output) {
-        declare(FanoutHandler.class, new MockEnvironment().withProperty("delay", "30"));
+    void the_refusal_of_a_missing_unit_names_the_handler_and_spares_zero() {
+        assertThatThrownBy(() -> declare(FanoutHandler.class, new MockEnvironment().withProperty("delay", "30")))
+                .hasMessageContaining("handler 'mail', attribute delay: 30 has no unit");
 
-        assertThat(output.getAll()).contains("handler 'mail', attribute delay: 30 has no unit");
+        assertThat(declare(FanoutHandler.class, new MockEnvironment().withProperty("delay", "0")))
+                .isEqualTo(declare(FanoutHandler.class, new MockEnvironment()));
     }
 
     private static void assertAlike(Method attribute, String usual, String... others) {

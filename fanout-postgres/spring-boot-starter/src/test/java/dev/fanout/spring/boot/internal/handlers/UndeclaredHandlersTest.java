@@ -2,6 +2,7 @@
 package dev.fanout.spring.boot.internal.handlers;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.ConsumerSpec;
 import dev.fanout.Fanout;
@@ -20,20 +21,16 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.support.BeanDefinitionBuilder;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Scope;
 
 @FanoutTest
 @Tag("long")
-@ExtendWith(OutputCaptureExtension.class)
 class UndeclaredHandlersTest {
 
     @FanoutEvent(type = "order.placed", entity = "order", id = "id")
@@ -112,7 +109,7 @@ class UndeclaredHandlersTest {
     static class Visible {
         @Bean
         Mailer mailer() {
-            return new Mailer();
+            return new Mailer() {};
         }
 
         @Bean
@@ -124,7 +121,9 @@ class UndeclaredHandlersTest {
     static class Misplaced {
         @FanoutConsumer(queue = "invoices", stream = "orders")
         void render(Placed order) {}
+    }
 
+    static class Factories {
         @Bean
         @FanoutConsumer(queue = "jobs", stream = "orders")
         ConsumerSpec.Handler jobs() {
@@ -149,9 +148,8 @@ class UndeclaredHandlersTest {
     }
 
     @Test
-    void aLazyBeanBehindAnInterfaceIsReportedOnceWhenItIsCreated(CapturedOutput log) {
+    void aLazyBeanBehindAnInterfaceIsRefusedWheneverItIsCreated() {
         lazy(Hidden.class).run(context -> {
-            assertThat(log.getAll()).doesNotContain("never calls it");
             Map.of(
                             "mailer",
                             "Handler",
@@ -166,47 +164,58 @@ class UndeclaredHandlersTest {
                             "cache",
                             "Subscriber")
                     .forEach((name, kind) -> {
-                        context.getBean(name);
-                        context.getBean(name);
-                        assertThat(log.getAll().lines().filter(line -> line.contains("bean '" + name + "' (")))
-                                .singleElement()
-                                .asString()
-                                .contains(
-                                        "WARN", "@Fanout" + kind, "never calls it", "return type of the @Bean method");
+                        for (int attempt = 0; attempt < 2; attempt++) {
+                            assertThatThrownBy(() -> context.getBean(name))
+                                    .rootCause()
+                                    .hasMessageContainingAll(
+                                            "bean '" + name + "' (",
+                                            "@Fanout" + kind,
+                                            "never call it",
+                                            "return type of the @Bean method");
+                        }
                     });
         });
     }
 
     @Test
-    void anEagerProjectionBehindAnInterfaceIsReportedAtTheStart(CapturedOutput log) {
+    void anEagerProjectionBehindAnInterfaceRefusesTheStart() {
         Applications.runner(database.dataSource(), CreatedAfterTheEngine.class)
-                .run(context -> assertThat(log.getAll()).containsOnlyOnce("$View) has @FanoutProjection"));
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .rootCause()
+                        .hasMessageContainingAll("lacks @FanoutProjection", "declare View as the return type"));
     }
 
     @Test
-    void aLazyBeanThatDeclaresItsClassIsCalledWithoutAWarning(CapturedOutput log) {
+    void aLazyBeanThatDeclaresItsClassIsCalled() {
         lazy(Visible.class, View.class, Worker.class, Cache.class).run(context -> {
             Applications.deliver(context, "order.placed", new Placed("1"));
 
             assertThat(context.getBean("secondName", Mailer.class).sent).containsExactly("1");
-            assertThat(log.getAll()).doesNotContain("never calls it");
         });
     }
 
     @Test
-    void aConsumerAnnotationOnAMethodThatReturnsNoBeanIsReported(CapturedOutput log) {
+    void aConsumerAnnotationOnAMethodThatReturnsNoBeanRefusesTheStart() {
+        ApplicationContextRunner runner = Applications.runner(database.dataSource(), Misplaced.class);
+
+        runner.run(context -> assertThat(context)
+                .getFailure()
+                .rootCause()
+                .hasMessageContainingAll("method render(Placed)", "move the annotation to the class"));
+        runner.withPropertyValues("fanout.enabled=false")
+                .run(context -> assertThat(context).hasNotFailed());
+    }
+
+    @Test
+    void aConsumerAnnotationOnAFactoryMethodStarts() {
         // XML's factory-bean and factory-method register such a definition.
-        var exports = BeanDefinitionBuilder.genericBeanDefinition().setFactoryMethodOnBean("exports", "misplaced");
+        var exports = BeanDefinitionBuilder.genericBeanDefinition().setFactoryMethodOnBean("exports", "factories");
         Applications.runner(database.dataSource())
-                .withBean("misplaced", Misplaced.class)
+                .withBean("factories", Factories.class)
                 .withInitializer(context -> ((BeanDefinitionRegistry) context)
                         .registerBeanDefinition("exports", exports.getBeanDefinition()))
-                .run(context -> {
-                    assertThat(context).hasNotFailed();
-                    assertThat(log.getAll())
-                            .containsOnlyOnce("on its method")
-                            .contains("@FanoutConsumer on its method render");
-                });
+                .run(context -> assertThat(context).hasNotFailed());
     }
 
     private ApplicationContextRunner lazy(Class<?>... beans) {
