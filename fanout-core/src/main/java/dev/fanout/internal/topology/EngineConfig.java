@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * @param warnings limits warnings that can occur once per entity
  * @param fanoutInterceptorChain run around appends and calls of user code
  * @param serialChildren the transactional children that run one call at a time across all partitions and processes
+ * @param impliedHistory the children to which {@link ImpliedHistory} applies
  * @param <T> the store's transaction handle
  */
 public record EngineConfig<T>(
@@ -60,6 +61,7 @@ public record EngineConfig<T>(
         Map<String, AuditSource> auditSources,
         Map<String, PeriodicWork> periodicWork,
         Set<String> serialChildren,
+        Set<String> impliedHistory,
         HandlerDeclarations handlers) {
 
     /** Copies the collections. */
@@ -71,6 +73,7 @@ public record EngineConfig<T>(
         auditSources = Map.copyOf(auditSources);
         periodicWork = Map.copyOf(periodicWork);
         serialChildren = Set.copyOf(serialChildren);
+        impliedHistory = Set.copyOf(impliedHistory);
         instanceFilters = Map.copyOf(instanceFilters);
     }
 

@@ -59,6 +59,9 @@ public final class EngineAccess {
         /** Limits a transactional child to one call at a time across all partitions and processes. */
         void serial(String child);
 
+        /** Lets a projection that declares no start receive the history when it is first attached. */
+        void impliedHistory(String child);
+
         /** Adds a step that runs when the engine is built, before the declarations are validated. */
         void beforeBuild(Completion completion);
 
