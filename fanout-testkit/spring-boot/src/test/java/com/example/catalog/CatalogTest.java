@@ -16,6 +16,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.kafka.KafkaRecords;
 import dev.fanout.opensearch.OpenSearchSink;
 import dev.fanout.spring.boot.FanoutProjection;
+import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.io.IOException;
@@ -181,6 +182,32 @@ class CatalogTest {
                                     .containsExactlyInAnyOrder("1", "2", "3"));
                     assertThat(engine(context).status().problems())
                             .noneMatch(problem -> problem.kind().matches("store_.*|mapping_changed"));
+                });
+    }
+
+    @Test
+    void a_new_index_starts_from_the_history_unless_it_declines_and_a_new_topic_at_the_tail() {
+        ApplicationContextRunner runner = Contexts.runner(database.dataSource());
+        runner.run(context -> {
+            placeOrder(context, "1");
+            Drained.await(engine(context), TIMEOUT);
+        });
+
+        runner.withPropertyValues(
+                        "spring.elasticsearch.uris=" + servers.elasticsearch,
+                        "spring.kafka.bootstrap-servers=" + servers.brokers,
+                        "fanout.opensearch.whole.stream=orders",
+                        "fanout.opensearch.recent.stream=orders",
+                        "fanout.opensearch.recent.from-history=false",
+                        "fanout.kafka.late.stream=orders")
+                .run(context -> {
+                    placeOrder(context, "2");
+                    Drained.await(engine(context), TIMEOUT);
+                    await().atMost(TIMEOUT).untilAsserted(() -> {
+                        assertThat(search("whole", "*", "fanout.id")).containsExactlyInAnyOrder("1", "2");
+                        assertThat(search("recent", "*", "fanout.id")).containsExactly("2");
+                    });
+                    assertThat(firstEvent("late").entity().id()).isEqualTo("2");
                 });
     }
 

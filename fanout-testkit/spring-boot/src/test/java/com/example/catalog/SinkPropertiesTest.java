@@ -248,6 +248,7 @@ class SinkPropertiesTest {
         runner.withPropertyValues(
                         "fanout.append-only=true",
                         "fanout.kafka.out.stream=orders",
+                        "fanout.opensearch.search.from-history=true", // the mock takes no implied start
                         "fanout.audits.search.enabled=true",
                         "fanout.rate-limits.out.rate=5/s")
                 .run(context -> {

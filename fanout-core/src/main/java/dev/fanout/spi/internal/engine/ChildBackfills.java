@@ -2,9 +2,8 @@
 package dev.fanout.spi.internal.engine;
 
 import dev.fanout.spi.internal.AttachmentEpochs;
-import java.util.List;
 
-/** Lets other modules backfill a new child, and check its history. Obtain it from {@link EngineAccess}. */
+/** Lets other modules backfill a new child. Obtain it from {@link EngineAccess}. */
 public interface ChildBackfills {
 
     /** Starts the epoch of a backfilled attachment, which distinguishes its rebuild from an operator's. */
@@ -18,7 +17,4 @@ public interface ChildBackfills {
      * @throws dev.fanout.StartRefusedException if the child cannot be rebuilt now
      */
     void backfill(int attachment);
-
-    /** Returns the streams whose history window will remove events that a rebuild of the child needs. */
-    List<String> expiringStreams(String child);
 }

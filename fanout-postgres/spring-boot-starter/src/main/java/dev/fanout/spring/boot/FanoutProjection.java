@@ -211,6 +211,10 @@ public @interface FanoutProjection {
      * Whether a new projection first receives its stream's history, as replays. To join streams, set {@code
      * fanout.streams.NAME.including}.
      *
+     * <p>A projection that has an {@link OnReset} method or implements {@link dev.fanout.Generations} starts from the history
+     * without this attribute, unless it has {@link #fromBeginning}. With it, the status also reports earlier events that the
+     * projection lacks, as after its filter has gained a type.
+     *
      * @return true to receive the earlier events
      * @see dev.fanout.ChildSpec#fromHistory()
      * @since 0.10.0

@@ -12,6 +12,9 @@ import org.springframework.aot.hint.annotation.Reflective;
  * Marks the method that empties the derived store of a {@link FanoutHandler}, or of a {@link FanoutProjection} bean with {@link
  * OnEvent} methods. The engine calls it at the start of an in-place rebuild, and refuses such a rebuild if there is none.
  *
+ * <p>A new handler or projection with such a method first receives the history, as with {@link FanoutHandler#fromHistory}, unless
+ * it has {@code fromBeginning}. Adding the method to one that has run before replays nothing.
+ *
  * <p>The method returns {@code void}. For a transactional handler or projection it runs in a transaction and may take that transaction's {@link
  * java.sql.Connection}. It has no other parameters.
  *

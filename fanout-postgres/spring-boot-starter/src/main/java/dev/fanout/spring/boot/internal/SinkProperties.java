@@ -52,7 +52,8 @@ public record SinkProperties(
      * @param plainId Whether a document's _id is the entity's id alone.
      * @param existingIndex Whether the application creates the index.
      * @param onMappingChange What a change does that needs a rebuild: "report" or "rebuild".
-     * @param fromHistory Whether a new sink first receives the stream's history.
+     * @param fromHistory Whether a new sink first receives the stream's history. By default it does. With true, the status also
+     *     reports a sink that has run before and lacks earlier events.
      * @param enabled Whether this process declares the sink.
      */
     public record OpenSearch(
@@ -63,7 +64,7 @@ public record SinkProperties(
             @DefaultValue("false") String plainId,
             @DefaultValue("false") String existingIndex,
             @DefaultValue("report") String onMappingChange,
-            @DefaultValue("false") String fromHistory,
+            @Nullable String fromHistory,
             @DefaultValue("true") String enabled) {}
 
     /**

@@ -172,6 +172,9 @@ public final class HandlerRegistry
                     projection.bean(),
                     rates.projection(projection.bean(), definitions.child(projection)),
                     owners);
+            if (projection.impliesHistory()) {
+                EngineAccess.of(builder).impliedHistory(projection.child().name());
+            }
         }
         definitions.declareShadows(builder);
         audits = definitions;
@@ -200,6 +203,9 @@ public final class HandlerRegistry
             entities.addAll(handler.entities());
             if (handler.isTransactional() && handler.isSerial()) {
                 EngineAccess.of(builder).serial(handler.name());
+            }
+            if (handler.impliesHistory()) {
+                EngineAccess.of(builder).impliedHistory(handler.name());
             }
         }
         if (entities.isEmpty()) {
@@ -342,9 +348,6 @@ public final class HandlerRegistry
     }
 
     private void checkStreams(Fanout<?> fanout) {
-        if (defaultStreams != null) {
-            new ExpiringHistory(fanout, defaultStreams).check(handlers, factory.getBean(StatusWarnings.class));
-        }
         factory.getBean(FanoutProperties.class).streams().forEach((name, stream) -> {
             if (stream.entities().isEmpty() && subscribedStreams().noneMatch(name::equals)) {
                 UnusedStreams.check(name, fanout.inspect(), factory.getBean(StatusWarnings.class));

@@ -8,6 +8,7 @@ import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.internal.handlers.InvocableMethod.Role;
+import dev.fanout.spring.boot.internal.sinks.ConfiguredSink;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.util.stream.Stream;
@@ -44,6 +45,13 @@ record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, Bean
                     "selfGated is for external stores, but the projection is transactional; remove selfGated");
         }
         return new ProjectionDefinition(bean, child.transactional(projection), projection);
+    }
+
+    /** Returns whether the projection is a read model. A {@code reset()} method does not tell, because a broker's sink has one too. */
+    boolean impliesHistory() {
+        ConfiguredSink sink = bean.sink();
+        return (projection.methods().canReset() || Generations.class.isAssignableFrom(bean.type()))
+                && (sink == null || !sink.declaresStart());
     }
 
     void checkManagers() {

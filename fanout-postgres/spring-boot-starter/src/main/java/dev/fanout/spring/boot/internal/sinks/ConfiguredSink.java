@@ -30,6 +30,7 @@ public final class ConfiguredSink {
     private final Class<?> type;
     private final FanoutProjection annotation;
     private final Function<ConfiguredSink, Object> creator;
+    private final boolean declaresStart;
     private @Nullable Object instance;
     private @Nullable AutoCloseable owned;
 
@@ -37,12 +38,13 @@ public final class ConfiguredSink {
             String module,
             String name,
             @Nullable String stream,
-            String fromHistory,
+            @Nullable String fromHistory,
             Class<?> type,
             Function<ConfiguredSink, Object> creator) {
         this.key = "fanout." + module + "." + name;
         this.type = type;
         this.creator = creator;
+        this.declaresStart = fromHistory != null;
         if (stream == null || stream.isBlank()) {
             throw new StartRefusedException(key + ".stream is missing; set it to the name of a stream or of documents");
         }
@@ -57,7 +59,7 @@ public final class ConfiguredSink {
                 "latestOnly",
                 module.equals("opensearch"),
                 "fromHistory",
-                isOn(key + ".from-history", fromHistory));
+                fromHistory != null && isOn(key + ".from-history", fromHistory));
         this.annotation =
                 MergedAnnotation.of(FanoutProjection.class, attributes).synthesize();
     }
@@ -161,6 +163,11 @@ public final class ConfiguredSink {
      */
     public FanoutProjection annotation() {
         return annotation;
+    }
+
+    /** {@return whether the properties say where a new sink starts} */
+    public boolean declaresStart() {
+        return declaresStart;
     }
 
     /**

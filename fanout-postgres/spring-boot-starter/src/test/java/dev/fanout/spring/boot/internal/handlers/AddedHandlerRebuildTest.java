@@ -31,7 +31,8 @@ class AddedHandlerRebuildTest {
     record ImportedOrder(String id) {}
 
     static class Report extends Services.Audit {
-        @FanoutHandler("audit")
+        // Without a declared start, the handler would read a stream that includes both.
+        @FanoutHandler(value = "audit", fromBeginning = true)
         void onImport(ImportedOrder event) {
             received.add(new Order(event.id()));
         }

@@ -2,12 +2,12 @@
 package dev.fanout.spring.boot.internal.handlers;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Fanout;
 import dev.fanout.Status.Problem;
-import dev.fanout.spi.internal.engine.EngineAccess;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.OnReset;
@@ -19,32 +19,24 @@ import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Changes the handlers of a running shop, and follows the warnings about their history as they are printed. */
+/** Changes the handlers of a running shop, and checks what their history gives them. */
 @FanoutTest
 @Tag("long")
-@ExtendWith(OutputCaptureExtension.class)
 class ChangedHistoryTest {
 
     private static final List<String> ROWS = new CopyOnWriteArrayList<>();
-    private static final String EXPIRES = "keeps only recent events";
-    private static final String OVERRIDDEN = "have no effect, because stream";
 
     @FanoutEvent(type = "customer.registered", entity = "customer", id = "id")
     record Registered(String id) {}
@@ -100,6 +92,13 @@ class ChangedHistoryTest {
         }
     }
 
+    static class RevenueReset {
+        @OnReset("revenue")
+        void reset() {
+            ROWS.clear();
+        }
+    }
+
     static class Ranking {
         @FanoutHandler(value = "ranking", fromHistory = true)
         void on(Registered customer) {}
@@ -122,72 +121,32 @@ class ChangedHistoryTest {
     }
 
     @Test
-    void an_existing_handler_that_gains_fromHistory_keeps_its_window_and_names_the_property(CapturedOutput log) {
+    void an_existing_handler_that_gains_fromHistory_can_be_rebuilt() {
         application(PlainTotals.class).run(context -> publish(context, new Placed("o1")));
-        assertThat(log).doesNotContain(EXPIRES);
 
-        application(Totals.class).run(context -> {
-            Problem problem = awaitProblem(context, "history_expires", "totals");
-            assertThat(problem.cause()).contains("has fromHistory");
-            assertThat(property(problem.remedy())).isEqualTo("fanout.streams.order.history=all");
-            assertThat(expiring(context, "totals")).containsExactly("order");
+        application(Totals.class, Reset.class).run(context -> {
+            assertThat(Applications.rebuild(context, "totals").cause()).isEmpty();
+            assertRows(context, "o1");
         });
-
-        application(Totals.class, Reset.class)
-                .withPropertyValues(property(log.getAll()))
-                .run(context -> {
-                    assertThat(expiring(context, "totals")).isEmpty();
-                    assertThat(Applications.rebuild(context, "totals").cause()).isEmpty();
-                    assertRows(context, "o1");
-                });
-        assertThat(lines(log, EXPIRES)).hasSize(1);
     }
 
     @Test
-    void an_explicit_window_ends_the_warning(CapturedOutput log) {
-        application(PlainTotals.class).run(context -> publish(context, new Placed("o1")));
-
-        application(Totals.class)
-                .withPropertyValues("fanout.streams.order.history=7d")
-                .run(context -> assertThat(expiring(context, "totals")).containsExactly("order"));
-        assertThat(log).doesNotContain(EXPIRES);
-    }
-
-    @Test
-    void a_window_that_a_joined_stream_overrides_is_logged_once_with_the_property(CapturedOutput log) {
+    void a_joined_stream_overrides_a_window_only_if_its_own_property_says_so() {
         application().run(context -> publish(context, new Registered("c1"), new Placed("o1")));
         ApplicationContextRunner shop =
-                application(Revenue.class, Ranking.class).withPropertyValues("fanout.streams.order.history=30d");
+                application(Revenue.class, RevenueReset.class).withPropertyValues("fanout.streams.order.history=30d");
 
         shop.run(context -> {
             assertRows(context, "c1", "o1");
-            assertThat(expiring(context, "revenue")).isEmpty();
+            assertThatThrownBy(() -> Applications.rebuild(context, "revenue"))
+                    .hasMessageContaining("stream 'order' has a history window of 30d");
         });
-        assertThat(lines(log, OVERRIDDEN)).singleElement().asString().contains("WARN", "[order]");
-        assertThat(property(log.getAll())).isEqualTo("fanout.streams.customer-order-history.history=30d");
 
-        shop.withPropertyValues(property(log.getAll())).run(context -> {
-            assertRows(context, "c1", "o1");
-            assertThat(expiring(context, "revenue")).contains("order");
-        });
-        assertThat(lines(log, OVERRIDDEN)).hasSize(1);
-        assertThat(log).doesNotContain(EXPIRES);
-    }
-
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "spring.application.name=shop",
-                "fanout.streams.order.history=all",
-                "fanout.streams.order.history=30d;fanout.streams.customer-order-history.history=all"
-            })
-    void a_joined_stream_that_overrides_no_window_or_does_so_on_purpose_is_not_logged(
-            String properties, CapturedOutput log) {
-        application(Revenue.class)
-                .withPropertyValues(properties.split(";", -1))
-                .run(context -> assertThat(expiring(context, "revenue")).isEmpty());
-
-        assertThat(log).doesNotContain(OVERRIDDEN, EXPIRES);
+        shop.withPropertyValues("fanout.streams.customer-order-history.history=all")
+                .run(context -> {
+                    assertThat(Applications.rebuild(context, "revenue").cause()).isEmpty();
+                    assertRows(context, "c1", "o1");
+                });
     }
 
     @ParameterizedTest
@@ -215,10 +174,6 @@ class ChangedHistoryTest {
         });
     }
 
-    private static List<String> expiring(ApplicationContext context, String handler) {
-        return EngineAccess.find(Applications.engine(context)).orElseThrow().expiringStreams(handler);
-    }
-
     private static Problem awaitProblem(ApplicationContext context, String kind, String subject) {
         return await().atMost(Applications.TIMEOUT)
                 .until(
@@ -228,24 +183,6 @@ class ChangedHistoryTest {
                                 .toList(),
                         found -> !found.isEmpty())
                 .get(0);
-    }
-
-    /** Returns the first history property that a text tells the user to set. */
-    private static String property(String text) {
-        return Pattern.compile("(?<=Set )fanout\\.streams\\S+\\.history=\\w+")
-                .matcher(text)
-                .results()
-                .map(MatchResult::group)
-                .findFirst()
-                .orElseThrow();
-    }
-
-    /** Omits the lines in which the engine repeats a problem of the status. */
-    private static List<String> lines(CapturedOutput log, String text) {
-        return log.getAll()
-                .lines()
-                .filter(line -> line.contains(text) && line.contains("ExpiringHistory"))
-                .toList();
     }
 
     private static void assertRows(ApplicationContext context, String... ids) {

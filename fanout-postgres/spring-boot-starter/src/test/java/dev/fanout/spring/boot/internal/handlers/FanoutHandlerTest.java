@@ -170,7 +170,7 @@ class FanoutHandlerTest {
                 .isEqualTo(80);
         assertThat(jdbc.queryForList("select child || ' ' || kind from fanout.attachment", String.class))
                 .containsExactlyInAnyOrder("send-confirmation PLAIN", "reserve-stock TRANSACTIONAL");
-        assertThat(streams()).containsExactly("order {order} 7d");
+        assertThat(streams()).containsExactly("order {order}");
     }
 
     static class LastOrder implements DisposableBean {
@@ -351,7 +351,7 @@ class FanoutHandlerTest {
                 awaitReceived(new ParcelShipped("1"));
             });
         });
-        assertThat(streams()).containsExactly("parcel {parcel} 7d");
+        assertThat(streams()).containsExactly("parcel {parcel}");
     }
 
     @Test

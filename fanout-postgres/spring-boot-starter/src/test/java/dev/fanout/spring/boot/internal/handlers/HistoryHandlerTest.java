@@ -2,8 +2,6 @@
 package dev.fanout.spring.boot.internal.handlers;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Event;
@@ -83,17 +81,6 @@ class HistoryHandlerTest {
         void reset() {}
     }
 
-    static class WithoutHistory {
-        @FanoutHandler("revenue")
-        void on(Registered customer) {}
-
-        @FanoutHandler("revenue")
-        void on(Placed order) {}
-
-        @OnReset("revenue")
-        void reset() {}
-    }
-
     @FanoutProjection(name = "overview", stream = "sales", fromHistory = true)
     static class Overview implements Projection {
         @Override
@@ -162,21 +149,6 @@ class HistoryHandlerTest {
         application(Mails.class, Overview.class)
                 .withPropertyValues("fanout.streams.sales.including=order,customer")
                 .run(context -> assertReceived(context, "c1", "o1"));
-    }
-
-    @Test
-    void a_reset_on_a_default_stream_with_a_window_gets_a_warning_that_names_the_property() {
-        application(WithoutHistory.class)
-                .withPropertyValues("fanout.streams.order.history=all")
-                .run(context -> {
-                    Fanout<?> fanout = Applications.engine(context);
-                    await().atMost(Applications.TIMEOUT)
-                            .untilAsserted(
-                                    () -> assertThat(fanout.status().problems().toString())
-                                            .contains("history_expires", "fanout.streams.customer.history=all"));
-                    assertThatThrownBy(() -> fanout.rebuilds().start("revenue"))
-                            .hasMessageContaining("fanout.streams.customer.history=all");
-                });
     }
 
     private static void assertReceived(ApplicationContext context, String... ids) {
