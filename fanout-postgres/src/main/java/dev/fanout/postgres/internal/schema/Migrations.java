@@ -13,10 +13,13 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +47,9 @@ final class Migrations {
     private static final Duration NETWORK_TIMEOUT = Duration.ofMinutes(10);
 
     private static final String LOCK_NOT_AVAILABLE = "55P03";
+
+    /** The SQLState of RAISE WARNING. The server's own notices have others. */
+    private static final String RAISED_WARNING = "01000";
 
     private static final Logger LOG = LoggerFactory.getLogger(Migrations.class);
 
@@ -187,7 +193,7 @@ final class Migrations {
         String logged = "";
         while (true) {
             try {
-                apply(serverInfo, wanted);
+                apply(serverInfo, wanted).forEach(warning -> LOG.warn("Schema {}: {}", schema(), warning));
                 return;
             } catch (FanoutException e) {
                 if (!(e.getCause() instanceof SQLException sql) || !LOCK_NOT_AVAILABLE.equals(sql.getSQLState())) {
@@ -211,39 +217,52 @@ final class Migrations {
         }
     }
 
-    /** Applies the migrations that are still missing once the locks are held. */
-    private void apply(ServerInfo serverInfo, List<Migration> wanted) {
+    /** Applies the migrations that are still missing once the locks are held, and returns the warnings that they raise. */
+    private Set<String> apply(ServerInfo serverInfo, List<Migration> wanted) {
         DdlScript script = new DdlScript(storeContext.schema());
         Statements statements = storeContext.statements();
-        storeContext.connectionRunner().sharedTransaction("migrating schema " + schema(), (connection, limit) -> {
-            limit.useForApplication(NETWORK_TIMEOUT);
-            limit.options().suspend();
-            try (Statement statement = connection.createStatement();
-                    PreparedStatement lockFlyway = connection.prepareStatement(statements.get("schema/lock-flyway"))) {
-                statement.setEscapeProcessing(false);
-                statement.execute(statements.chain("jdbc/begin-open", "schema/lock-schema"));
-                lockFlyway.setInt(1, (storeContext.schema().quoted() + ".\"" + HISTORY + '"').hashCode());
-                lockFlyway.execute();
-                if (!serverInfo.hasSchema()) {
-                    statement.execute(statements.get("schema/create-schema"));
-                }
-                if (!serverInfo.hasHistory()) {
-                    statement.execute(script.historyTable());
-                }
-                List<AppliedMigration> applied = readHistory(connection);
-                compare(wanted, applied);
-                if (applied.isEmpty()
-                        && !new SchemaChecks(storeContext)
-                                .column(connection, "schema/read-version-comment")
-                                .isEmpty()) {
-                    throw new StartRefusedException("schema " + schema() + " has fanout's tables, but has lost "
-                            + HISTORY + ": restore that table from a backup. In a test, drop the schema");
-                }
-                return applied.size() < wanted.size()
-                        && statement.execute(
-                                applied.isEmpty() ? script.migrations(0) : script.upgradeRound(applied.size()));
-            }
-        });
+        return storeContext
+                .connectionRunner()
+                .sharedTransaction("migrating schema " + schema(), (connection, limit) -> {
+                    limit.useForApplication(NETWORK_TIMEOUT);
+                    limit.options().suspend();
+                    try (Statement statement = connection.createStatement();
+                            PreparedStatement lockFlyway =
+                                    connection.prepareStatement(statements.get("schema/lock-flyway"))) {
+                        statement.setEscapeProcessing(false);
+                        statement.execute(statements.chain("jdbc/begin-open", "schema/lock-schema"));
+                        lockFlyway.setInt(1, (storeContext.schema().quoted() + ".\"" + HISTORY + '"').hashCode());
+                        lockFlyway.execute();
+                        if (!serverInfo.hasSchema()) {
+                            statement.execute(statements.get("schema/create-schema"));
+                        }
+                        if (!serverInfo.hasHistory()) {
+                            statement.execute(script.historyTable());
+                        }
+                        List<AppliedMigration> applied = readHistory(connection);
+                        compare(wanted, applied);
+                        if (applied.isEmpty()
+                                && !new SchemaChecks(storeContext)
+                                        .column(connection, "schema/read-version-comment")
+                                        .isEmpty()) {
+                            throw new StartRefusedException("schema " + schema() + " has fanout's tables, but has lost "
+                                    + HISTORY + ": restore that table from a backup. In a test, drop the schema");
+                        }
+                        Set<String> warnings = new LinkedHashSet<>();
+                        if (applied.size() < wanted.size()) {
+                            statement.execute(
+                                    applied.isEmpty() ? script.migrations(0) : script.upgradeRound(applied.size()));
+                            for (SQLWarning next = statement.getWarnings();
+                                    next != null;
+                                    next = next.getNextWarning()) {
+                                if (RAISED_WARNING.equals(next.getSQLState())) {
+                                    warnings.add(next.getMessage());
+                                }
+                            }
+                        }
+                        return warnings;
+                    }
+                });
     }
 
     private String schema() {
