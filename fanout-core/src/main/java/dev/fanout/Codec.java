@@ -17,6 +17,7 @@ public interface Codec {
      * Creates the codec that fanout uses when the application sets none: Jackson 3 if it works on this class path,
      * otherwise Jackson 2. It registers the Jackson modules on the class path, ignores unknown properties, reads dates
      * as ISO-8601 text or as timestamps, and keeps the offset of an {@code OffsetDateTime} or a {@code ZonedDateTime}.
+     * It treats {@code @JsonInclude} as {@link #basedOn(Object)} does.
      *
      * @return a new codec
      * @throws StartRefusedException if neither Jackson version works
@@ -26,7 +27,45 @@ public interface Codec {
     }
 
     /**
+     * Creates a codec with the names, formats and modules of a Jackson 2 or Jackson 3 mapper, but without its settings that
+     * lose values. The Spring Boot starter uses it for the application's mapper. The mapper is not modified.
+     *
+     * <ul>
+     *   <li>It ignores the inclusion that the mapper has by default or in a config override.
+     *   <li>It writes empty arrays, and the nulls in maps and trees. It reads nulls even if the mapper skips or rejects
+     *       them by default.
+     *   <li>{@code NON_EMPTY}, {@code NON_DEFAULT} and {@code NON_ABSENT} in an annotation or a mix-in omit only nulls, as
+     *       {@code NON_NULL} does. An omitted null arrives as the field's initial value.
+     *   <li>A {@code CUSTOM} filter applies wherever it is set, because it may hide a secret.
+     * </ul>
+     *
+     * <p>A decoded time keeps its stored offset, unless the mapper has a time zone.
+     *
+     * @param mapper an {@code ObjectMapper} of either version
+     * @return a new codec
+     * @throws IllegalArgumentException if the argument is not a Jackson mapper for JSON
+     * @throws StartRefusedException if the mapper wraps or unwraps root values; the message names the codecs to use instead
+     * @since 0.13
+     */
+    static Codec basedOn(Object mapper) {
+        return basedOn(mapper, true);
+    }
+
+    /**
+     * As {@link #basedOn(Object)}, with a choice about the offsets of times.
+     *
+     * @param mapper a Jackson mapper for JSON
+     * @param keepOffsets false to follow {@code ADJUST_DATES_TO_CONTEXT_TIME_ZONE} even if the mapper has no time zone
+     * @return a new codec
+     * @since 0.13
+     */
+    static Codec basedOn(Object mapper, boolean keepOffsets) {
+        return Codecs.basedOn(mapper, keepOffsets);
+    }
+
+    /**
      * Creates a codec with the settings and modules that a Jackson 2 mapper has now. The mapper is not modified.
+     * The codec omits every value that the mapper omits; {@link #basedOn(Object)} keeps them.
      * A decoded time keeps its stored offset, unless the mapper has a time zone.
      *
      * @param mapper a {@code com.fasterxml.jackson.databind.ObjectMapper}; declared as {@code Object} so that
@@ -52,6 +91,7 @@ public interface Codec {
 
     /**
      * Creates a codec with the settings and modules of a Jackson 3 mapper.
+     * The codec omits every value that the mapper omits; {@link #basedOn(Object)} keeps them.
      * A decoded time keeps its stored offset, unless the mapper has a time zone.
      *
      * @param mapper a {@code tools.jackson.databind.ObjectMapper}; declared as {@code Object} so that reflection on
@@ -105,6 +145,19 @@ public interface Codec {
      *     would leave out, such as those with only an accessor {@code id()}
      */
     String encode(@Nullable Object value);
+
+    /**
+     * Writes the result of an {@link Upcaster}. The default implementation writes a map, a collection or a Jackson tree as
+     * it is, and encodes only the other objects in it. It passes any other result to {@link #encode}.
+     *
+     * @param value the upcaster's result
+     * @return one JSON document
+     * @throws CodecException if the result cannot be written
+     * @since 0.13
+     */
+    default String encodeUpcast(Object value) {
+        return Codecs.encodeUpcast(this, value);
+    }
 
     /**
      * Reads an object from JSON.

@@ -62,7 +62,8 @@ public final class Upcaster {
 
     /**
      * Creates an upcaster that builds the new payload from the event. The function can decode the old payload to any
-     * class that the codec reads, including a Jackson tree.
+     * class that the codec reads, including a Jackson tree. A returned map, collection or tree is written as it is,
+     * whatever the settings of the codec's mapper. The codec writes only the other objects in it, such as an {@code Instant}.
      *
      * @param type the event type
      * @param revision the revision that it reads, from 1; it produces the next one
@@ -75,7 +76,7 @@ public final class Upcaster {
         Objects.requireNonNull(conversion, "conversion");
         return new Upcaster(type, revision, type, revision + 1, (event, codec) -> {
             Object result = requireResult(conversion.apply(event));
-            return result instanceof Payload payload ? payload.json() : codec.encode(result);
+            return result instanceof Payload payload ? payload.json() : codec.encodeUpcast(result);
         });
     }
 
@@ -85,7 +86,7 @@ public final class Upcaster {
      *
      * @param type the event type
      * @param revision the revision that it reads, from 1; it produces the next one
-     * @param edit changes the map, which the codec then encodes as the new payload
+     * @param edit changes the map, which is then written as the new payload, as in {@link #of}
      * @return the upcaster
      * @throws IllegalArgumentException if the type or revision is invalid
      */

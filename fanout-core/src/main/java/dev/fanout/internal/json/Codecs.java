@@ -21,6 +21,9 @@ public final class Codecs {
 
     private static final Logger LOG = LoggerFactory.getLogger(Codecs.class);
 
+    private static final String JACKSON2_MAPPER = "com.fasterxml.jackson.databind.ObjectMapper";
+    private static final String JACKSON3_MAPPER = "tools.jackson.databind.ObjectMapper";
+
     /** A thread-local, so that it also reaches a Jackson codec that the application's codec wraps. */
     private static final ThreadLocal<@Nullable OriginalPayload> UPCAST = new ThreadLocal<>();
 
@@ -69,14 +72,41 @@ public final class Codecs {
 
     /** Implements {@link Codec#jackson2}. */
     public static Codec jackson2(Object mapper, boolean keepOffsets) {
-        require(mapper, "com.fasterxml.jackson.databind.ObjectMapper");
-        return Jackson2Codec.of(mapper, keepOffsets);
+        require(mapper, JACKSON2_MAPPER);
+        return Jackson2Codec.of(mapper, keepOffsets, false);
     }
 
     /** Implements {@link Codec#jackson3}. */
     public static Codec jackson3(Object mapper, boolean keepOffsets) {
-        require(mapper, "tools.jackson.databind.ObjectMapper");
-        return Jackson3Codec.of(mapper, keepOffsets);
+        require(mapper, JACKSON3_MAPPER);
+        return Jackson3Codec.of(mapper, keepOffsets, false);
+    }
+
+    /** Implements {@link Codec#basedOn}. */
+    public static Codec basedOn(Object mapper, boolean keepOffsets) {
+        if (isSubclass(Objects.requireNonNull(mapper, "mapper").getClass(), JACKSON2_MAPPER)) {
+            return Jackson2Codec.of(mapper, keepOffsets, true);
+        }
+        require(mapper, JACKSON3_MAPPER);
+        return Jackson3Codec.of(mapper, keepOffsets, true);
+    }
+
+    /** Only the application knows whether its stored payloads are wrapped, so fanout cannot choose for it. */
+    static StartRefusedException rootWrappingRefusal(String unwrappedMapper, String wrappingCodec) {
+        return new StartRefusedException("""
+                the application's JSON mapper wraps or unwraps root values (wrap-root-value, unwrap-root-value), so \
+                payloads would be stored or expected under their class's name. Declare a Codec. If no stored payload \
+                is wrapped, as in a new application or if only unwrap-root-value was ever set: \
+                @Bean Codec fanoutCodec(ObjectMapper mapper) { return Codec.basedOn(%s); } \
+                If events were appended with wrap-root-value, this one keeps them readable. It wraps new events too, \
+                and filters, upcasters and sinks see the wrapper: \
+                @Bean Codec fanoutCodec(ObjectMapper mapper) { return %s; } \
+                Without Spring, pass the codec to FanoutBuilder.codec""".formatted(unwrappedMapper, wrappingCodec));
+    }
+
+    /** Implements {@link Codec#encodeUpcast}. */
+    public static String encodeUpcast(Codec codec, Object value) {
+        return Trees.encode(codec, value);
     }
 
     /** Decodes the JSON that upcasters have made of {@code original}. */

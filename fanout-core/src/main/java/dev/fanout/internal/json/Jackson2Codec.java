@@ -10,8 +10,10 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
@@ -28,7 +30,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and writes with Jackson 2. Safe for use by many threads. */
-public final class Jackson2Codec implements Codec, BoundedEncoder {
+public final class Jackson2Codec implements Codec, BoundedEncoder, MemberEncoder {
+
+    private static final String UNWRAPPED = "mapper.copy().disable(SerializationFeature.WRAP_ROOT_VALUE)"
+            + ".disable(DeserializationFeature.UNWRAP_ROOT_VALUE)";
+    private static final String WRAPPED = "Codec.jackson2(mapper.copy().enable(SerializationFeature.WRAP_ROOT_VALUE)"
+            + ".enable(DeserializationFeature.UNWRAP_ROOT_VALUE).setDefaultPropertyInclusion(JsonInclude.Include.ALWAYS))";
 
     private final ObjectMapper mapper;
 
@@ -40,8 +47,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
             this::write,
             this::writeWithoutToString,
             this::decode,
-            type -> new Jackson2DecodeCheck(mapper()).problem(type),
-            new OmittedValueCheck(this::write, this::read));
+            type -> new Jackson2DecodeCheck(mapper()).problem(type));
 
     private final RenamedPropertyCheck renames =
             new RenamedPropertyCheck(this::writeWithNulls, json -> decode(json, Map.class));
@@ -49,7 +55,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
 
     /** Creates a codec with its own mapper and the modules found on the class path. */
     public Jackson2Codec() {
-        this(defaultMapper());
+        this(defaultMapper(), true, true);
     }
 
     private static ObjectMapper defaultMapper() {
@@ -81,8 +87,8 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
         }
     }
 
-    static Codec of(Object mapper, boolean keepOffsets) {
-        return new Jackson2Codec((ObjectMapper) mapper, keepOffsets);
+    static Codec of(Object mapper, boolean keepOffsets, boolean keepValues) {
+        return new Jackson2Codec((ObjectMapper) mapper, keepOffsets, keepValues);
     }
 
     /** {@link ObjectMapper#copy} throws for an application's subclass that does not override it. */
@@ -95,13 +101,18 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
         }
     }
 
-    /** Creates a codec from a copy of the application's mapper. */
+    /** Creates a codec that writes what the application's mapper writes. */
     public Jackson2Codec(ObjectMapper mapper) {
-        this(mapper, true);
+        this(mapper, true, false);
     }
 
-    private Jackson2Codec(ObjectMapper mapper, boolean keepOffsets) {
+    private Jackson2Codec(ObjectMapper mapper, boolean keepOffsets, boolean keepValues) {
         Codecs.requireJson(mapper, mapper.getFactory().getFormatName());
+        if (keepValues
+                && (mapper.getSerializationConfig().useRootWrapping()
+                        || mapper.getDeserializationConfig().useRootWrapping())) {
+            throw Codecs.rootWrappingRefusal(UNWRAPPED, WRAPPED);
+        }
         this.mapper = new MapperCopy(mapper)
                 .registerModule(new Jackson2ForeignTreeModule())
                 .registerModule(new Jackson2LostFieldsModule(roundTrips))
@@ -109,7 +120,9 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
         if (keepOffsets && !mapper.getDeserializationConfig().hasExplicitTimeZone()) {
             this.mapper.disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
         }
-        roundTrips.omissions().registerMaps(mapper.getSerializationConfig().getDefaultPropertyInclusion(Map.class));
+        if (keepValues) {
+            this.mapper.registerModule(new Jackson2InclusionModule());
+        }
         this.strict = JsonFactory.builder()
                 .streamReadConstraints(limits(mapper.getFactory().streamReadConstraints()))
                 .build();
@@ -138,6 +151,13 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
         return json;
     }
 
+    @Override
+    public String encodeMember(Object value) {
+        String json = write(mapper.writer().withoutRootName(), value);
+        roundTrips.check(value, json);
+        return json;
+    }
+
     private String writeWithNulls(Object value) {
         ObjectMapper writer = withNulls;
         if (writer == null) {
@@ -149,24 +169,18 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
                     : new MapperCopy(mapper).setDefaultPropertyInclusion(JsonInclude.Include.ALWAYS);
             withNulls = writer;
         }
-        return write(writer, value);
+        return write(writer.writer(), value);
     }
 
     private String write(@Nullable Object value) {
-        return write(mapper, value);
+        return write(mapper.writer(), value);
     }
 
     private String writeWithoutToString(Object value) {
-        try {
-            return mapper.writer()
-                    .without(SerializationFeature.WRITE_ENUMS_USING_TO_STRING)
-                    .writeValueAsString(value);
-        } catch (JsonProcessingException failure) {
-            throw JacksonExceptionRedactor.wrap("it can't be written as JSON", failure);
-        }
+        return write(mapper.writer().without(SerializationFeature.WRITE_ENUMS_USING_TO_STRING), value);
     }
 
-    private static String write(ObjectMapper writer, @Nullable Object value) {
+    private static String write(ObjectWriter writer, @Nullable Object value) {
         try {
             return writer.writeValueAsString(value);
         } catch (JsonProcessingException failure) {
@@ -195,7 +209,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
     public <P> @Nullable P decode(String json, Class<P> type) {
         refuseLostFields(json, type);
         try {
-            return renames.decode(json, () -> mapper.readValue(json, type));
+            return renames.decode(json, () -> read(json, type));
         } catch (JsonProcessingException failure) {
             throw JacksonExceptionRedactor.wrap("JSON does not fit " + type.getName(), failure);
         }
@@ -205,19 +219,18 @@ public final class Jackson2Codec implements Codec, BoundedEncoder {
     public @Nullable Object decodeGeneric(String json, Type type) {
         refuseLostFields(json, type);
         try {
-            return renames.decode(json, () -> mapper.readValue(json, mapper.constructType(type)));
+            return renames.decode(json, () -> read(json, type));
         } catch (JsonProcessingException failure) {
             throw JacksonExceptionRedactor.wrap("JSON does not fit " + type.getTypeName(), failure);
         }
     }
 
-    /** Decodes a copy for a check, which must not use up the samples of {@link RenamedPropertyCheck}. */
-    private @Nullable Object read(String json, Class<?> type) {
-        try {
-            return mapper.readValue(json, type);
-        } catch (JsonProcessingException failure) {
-            throw JacksonExceptionRedactor.wrap("JSON does not fit " + type.getName(), failure);
-        }
+    @SuppressWarnings("TypeParameterUnusedInFormals") // As in Jackson's readValue.
+    private <P> @Nullable P read(String json, Type type) throws JsonProcessingException {
+        JavaType target = mapper.constructType(type);
+        return mapper.getDeserializationConfig().useRootWrapping() && Trees.includesWrapper(target.getRawClass(), json)
+                ? mapper.readerFor(target).withoutRootName().readValue(json)
+                : mapper.readValue(json, target);
     }
 
     private void refuseLostFields(String json, Type type) {

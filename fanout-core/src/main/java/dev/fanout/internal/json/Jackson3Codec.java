@@ -18,15 +18,22 @@ import tools.jackson.core.JsonToken;
 import tools.jackson.core.ObjectReadContext;
 import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.json.JsonFactory;
+import tools.jackson.databind.JavaType;
 import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Reads and writes with Jackson 3. Safe for use by many threads. */
-public final class Jackson3Codec implements Codec, BoundedEncoder {
+public final class Jackson3Codec implements Codec, BoundedEncoder, MemberEncoder {
 
     private static final Logger LOG = LoggerFactory.getLogger(Jackson3Codec.class);
+    private static final String UNWRAPPED = "mapper.rebuild().disable(SerializationFeature.WRAP_ROOT_VALUE)"
+            + ".disable(DeserializationFeature.UNWRAP_ROOT_VALUE).build()";
+    private static final String WRAPPED = "Codec.jackson3(mapper.rebuild().enable(SerializationFeature.WRAP_ROOT_VALUE)"
+            + ".enable(DeserializationFeature.UNWRAP_ROOT_VALUE)"
+            + ".changeDefaultPropertyInclusion(any -> JsonInclude.Value.empty()).build())";
 
     private final ObjectMapper mapper;
 
@@ -41,8 +48,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
                     .without(EnumFeature.WRITE_ENUMS_USING_TO_STRING)
                     .writeValueAsString(value),
             this::decode,
-            type -> new Jackson3DecodeCheck(mapper()).problem(type),
-            new OmittedValueCheck(this::write, (json, type) -> mapper().readValue(json, type)));
+            type -> new Jackson3DecodeCheck(mapper()).problem(type));
 
     private final RenamedPropertyCheck renames =
             new RenamedPropertyCheck(this::writeWithNulls, json -> decode(json, Map.class));
@@ -50,21 +56,28 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
 
     /** Creates a codec with its own mapper and the modules found on the class path. */
     public Jackson3Codec() {
-        this(JsonMapper.builder().findAndAddModules().build());
+        this(JsonMapper.builder().findAndAddModules().build(), true, true);
     }
 
-    static Codec of(Object mapper, boolean keepOffsets) {
-        return new Jackson3Codec((ObjectMapper) mapper, keepOffsets);
+    static Codec of(Object mapper, boolean keepOffsets, boolean keepValues) {
+        return new Jackson3Codec((ObjectMapper) mapper, keepOffsets, keepValues);
     }
 
-    /** Creates a codec from a copy of the application's mapper. */
+    /** Creates a codec that writes what the application's mapper writes. */
     public Jackson3Codec(ObjectMapper mapper) {
-        this(mapper, true);
+        this(mapper, true, false);
     }
 
-    private Jackson3Codec(ObjectMapper mapper, boolean keepOffsets) {
+    private Jackson3Codec(ObjectMapper mapper, boolean keepOffsets, boolean keepValues) {
         Codecs.requireJson(mapper, mapper.tokenStreamFactory().getFormatName());
         var copy = mapper.rebuild();
+        if (keepValues) {
+            if (mapper.serializationConfig().useRootWrapping()
+                    || mapper.deserializationConfig().useRootWrapping()) {
+                throw Codecs.rootWrappingRefusal(UNWRAPPED, WRAPPED);
+            }
+            copy.addModule(new Jackson3InclusionModule(this::mapper));
+        }
         if (keepOffsets && !mapper.deserializationConfig().hasExplicitTimeZone()) {
             copy.disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
         }
@@ -72,7 +85,6 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
                 .addModule(new Jackson3LostFieldsModule(roundTrips))
                 .addModule(Jackson3Restorer.module(this::mapper))
                 .build();
-        roundTrips.omissions().registerMaps(mapper.serializationConfig().getDefaultPropertyInclusion(Map.class));
         this.strict = JsonFactory.builder()
                 .streamReadConstraints(limits(mapper.tokenStreamFactory().streamReadConstraints()))
                 .build();
@@ -101,6 +113,13 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
         return json;
     }
 
+    @Override
+    public String encodeMember(Object value) {
+        String json = write(mapper.writer().withoutRootName(), value);
+        roundTrips.check(value, json);
+        return json;
+    }
+
     private String writeWithNulls(Object value) {
         ObjectMapper writer = withNulls;
         if (writer == null) {
@@ -117,8 +136,12 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
     }
 
     private String write(@Nullable Object value) {
+        return write(mapper.writer(), value);
+    }
+
+    private static String write(ObjectWriter writer, @Nullable Object value) {
         try {
-            return mapper.writeValueAsString(value);
+            return writer.writeValueAsString(value);
         } catch (JacksonException failure) {
             throw JacksonExceptionRedactor.wrap("it can't be written as JSON", failure);
         }
@@ -145,7 +168,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
     public <P> @Nullable P decode(String json, Class<P> type) {
         refuseLostFields(json, type);
         try {
-            return renames.decode(json, () -> mapper.readValue(json, type));
+            return renames.decode(json, () -> read(json, type));
         } catch (JacksonException failure) {
             throw JacksonExceptionRedactor.wrap("JSON does not fit " + type.getName(), failure);
         }
@@ -155,10 +178,18 @@ public final class Jackson3Codec implements Codec, BoundedEncoder {
     public @Nullable Object decodeGeneric(String json, Type type) {
         refuseLostFields(json, type);
         try {
-            return renames.decode(json, () -> mapper.readValue(json, mapper.constructType(type)));
+            return renames.decode(json, () -> read(json, type));
         } catch (JacksonException failure) {
             throw JacksonExceptionRedactor.wrap("JSON does not fit " + type.getTypeName(), failure);
         }
+    }
+
+    @SuppressWarnings("TypeParameterUnusedInFormals") // As in Jackson's readValue.
+    private <P> @Nullable P read(String json, Type type) {
+        JavaType target = mapper.constructType(type);
+        return mapper.deserializationConfig().useRootWrapping() && Trees.includesWrapper(target.getRawClass(), json)
+                ? mapper.readerFor(target).withoutRootName().readValue(json)
+                : mapper.readValue(json, target);
     }
 
     private void refuseLostFields(String json, Type type) {

@@ -6,15 +6,12 @@ import com.fasterxml.jackson.annotation.JsonBackReference;
 import com.fasterxml.jackson.annotation.JsonIdentityReference;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonIncludeProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.JsonView;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -69,18 +66,7 @@ final class Jackson3LostFieldsModule extends SimpleModule {
             if (!(serializer instanceof BeanSerializerBase || serializer instanceof UnknownSerializer)) {
                 return serializer;
             }
-            boolean hasShape =
-                    bean.findAnyGetter() == null && !bean.getClassInfo().hasAnnotation(JsonIncludeProperties.class);
-            List<OmittedValueCheck.Property> inclusions = bean.findProperties().stream()
-                    .filter(BeanPropertyDefinition::couldSerialize)
-                    .filter(property -> PayloadClasses.isWritten(
-                            property.getName(),
-                            bean.getClassInfo().getAnnotation(JsonIgnoreProperties.class),
-                            bean.getClassInfo().getAnnotation(JsonIncludeProperties.class)))
-                    .map(property -> inclusion(config, bean, property))
-                    .toList();
-            roundTrips.omissions().register(bean.getBeanClass(), inclusions, hasShape);
-            if (!hasShape) {
+            if (bean.findAnyGetter() != null || bean.getClassInfo().hasAnnotation(JsonIncludeProperties.class)) {
                 return serializer;
             }
             Set<String> written = bean.findProperties().stream()
@@ -117,31 +103,6 @@ final class Jackson3LostFieldsModule extends SimpleModule {
                         JsonIncludeProperties.class)
                 .anyMatch(accessor::hasAnnotation);
         return new BeanShape.Property(property.getInternalName(), property.couldDeserialize(), customized);
-    }
-
-    /** Merges the inclusions of the mapper, the class, the property's type and the property, in Jackson's order. */
-    private static OmittedValueCheck.Property inclusion(
-            SerializationConfig config, BeanDescription bean, BeanPropertyDefinition property) {
-        AnnotatedMember accessor = property.getAccessor();
-        JsonInclude.Value merged = JsonInclude.Value.mergeAll(
-                config.getDefaultPropertyInclusion(bean.getBeanClass()),
-                bean.findPropertyInclusion(JsonInclude.Value.empty()),
-                config.getDefaultInclusion(bean.getBeanClass(), accessor.getRawType(), JsonInclude.Value.empty()),
-                property.findInclusion());
-        // A map takes the inclusion of its entries from the mapper and the property, but not from the class.
-        JsonInclude.Value entries =
-                config.getDefaultPropertyInclusion(Map.class).withOverrides(property.findInclusion());
-        return new OmittedValueCheck.Property(
-                property.getName(),
-                describe(property),
-                accessor.hasAnnotation(JsonUnwrapped.class)
-                        ? JsonInclude.Value.empty()
-                        : merged.withContentInclusion(entries.getContentInclusion()),
-                Stream.of(JsonSerialize.class, JsonIdentityReference.class, JsonIncludeProperties.class)
-                                .noneMatch(accessor::hasAnnotation)
-                        && PayloadClasses.unwritten(accessor.getAnnotation(JsonIgnoreProperties.class))
-                                .isEmpty(),
-                accessor::getValue);
     }
 
     /** Writes {@code {}} even if the mapper fails on empty beans. */

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.json;
 
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonIgnoreType;
-import com.fasterxml.jackson.annotation.JsonIncludeProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.fanout.CodecException;
 import java.lang.reflect.AnnotatedElement;
@@ -87,18 +85,6 @@ final class PayloadClasses {
         return annotation != null
                 && (annotation.access() == JsonProperty.Access.WRITE_ONLY
                         || !(member instanceof Method method && method.getParameterCount() > 0));
-    }
-
-    /** Returns the properties that an annotation excludes from the JSON. */
-    static Set<String> unwritten(@Nullable JsonIgnoreProperties annotation) {
-        return JsonIgnoreProperties.Value.from(annotation).findIgnoredForSerialization();
-    }
-
-    /** Returns whether the annotations of a class let Jackson write one of its properties. */
-    static boolean isWritten(
-            String property, @Nullable JsonIgnoreProperties ignored, @Nullable JsonIncludeProperties included) {
-        return !unwritten(ignored).contains(property)
-                && (included == null || List.of(included.value()).contains(property));
     }
 
     static String prefixed(String prefix, String name) {

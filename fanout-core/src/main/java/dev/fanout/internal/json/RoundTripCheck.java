@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Refuses a payload whose values show a loss that its classes only suggest. A class cannot tell a cache from content, so
  * this check encodes and decodes each suspect object and compares the copy. Records and beans whose fields all have
- * properties are copied only by {@link OmittedValueCheck}.
+ * properties are never copied.
  * A payload whose JSON is complete is never refused, even if its own class cannot read it
  * back: a sink or another program may be its only reader. Thread-safe.
  */
@@ -33,7 +33,6 @@ final class RoundTripCheck {
     private final BiFunction<String, Class<?>, @Nullable Object> decoder;
     private final TypeInfoCheck typeInfo;
     private final ScalarCheck scalars;
-    private final OmittedValueCheck omissions;
     private final Map<Class<?>, BeanShape> shapes = new ConcurrentHashMap<>();
     private final Set<Field> reported = ConcurrentHashMap.newKeySet();
 
@@ -44,9 +43,7 @@ final class RoundTripCheck {
             Function<Object, String> encoder,
             Function<Object, String> withoutToString,
             BiFunction<String, Class<?>, @Nullable Object> decoder,
-            Function<Class<?>, Optional<String>> decodeProblem,
-            OmittedValueCheck omissions) {
-        this.omissions = omissions;
+            Function<Class<?>, Optional<String>> decodeProblem) {
         this.encoder = encoder;
         this.decoder = decoder;
         this.typeInfo = new TypeInfoCheck(decodeProblem, this::decodes);
@@ -59,13 +56,9 @@ final class RoundTripCheck {
         shapes.put(shape.type(), shape);
     }
 
-    OmittedValueCheck omissions() {
-        return omissions;
-    }
-
     /** Checks a payload and the objects in it. MUST follow encoding it, which registers its classes. */
     void check(@Nullable Object payload, String json) {
-        visit(payload, null, payload, json, Collections.newSetFromMap(new IdentityHashMap<>(4)), omissions.start(json));
+        visit(payload, null, payload, json, Collections.newSetFromMap(new IdentityHashMap<>(4)));
     }
 
     private void visit(
@@ -73,22 +66,20 @@ final class RoundTripCheck {
             @Nullable Object owner,
             @Nullable Object payload,
             String json,
-            Set<Object> visited,
-            OmittedValueCheck.@Nullable Walk walk) {
+            Set<Object> visited) {
         if (value == null || payload == null) {
             return;
         }
         BeanShape shape = shapes.get(value.getClass());
         if (shape == null) {
             scalars.check(value, payload, json, constant -> survives(constant, owner));
-            omissions.check(value, List.of(), owner != null, walk);
             Collection<?> elements = elements(value);
             if (!elements.isEmpty() && visited.add(value)) {
                 if (value instanceof Map<?, ?> map) {
                     map.keySet()
                             .forEach(key -> scalars.check(key, payload, json, constant -> survives(constant, owner)));
                 }
-                elements.forEach(element -> visit(element, owner, payload, json, visited, walk));
+                elements.forEach(element -> visit(element, owner, payload, json, visited));
             }
             return;
         }
@@ -96,10 +87,9 @@ final class RoundTripCheck {
             checkFields(value, shape);
             warnOfIgnoredGetters(value, shape);
             typeInfo.check(value, payload);
-            omissions.check(value, shape.written(), true, walk);
             for (Field field : shape.written()) {
                 if (!field.getType().isPrimitive()) {
-                    visit(read(field, value), value, payload, json, visited, walk);
+                    visit(read(field, value), value, payload, json, visited);
                 }
             }
         }

@@ -10,7 +10,8 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 
 /**
- * Contributes a {@link Codec} that uses the application's only or primary JSON mapper bean, or {@link
+ * Contributes a {@link Codec} that is {@linkplain Codec#basedOn(Object) based on} the
+ * application's only or primary JSON mapper bean, or {@link
  * Codec#defaultCodec()} if there is none. A Jackson 3 mapper takes precedence over a Jackson 2 mapper, unless {@code
  * spring.http.converters.preferred-json-mapper} is {@code jackson2}.
  */

@@ -4,7 +4,6 @@ package dev.fanout.spring.boot.internal;
 import dev.fanout.Codec;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BiFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -19,10 +18,9 @@ public final class ApplicationCodec {
     // Class names, because either version may be absent.
     private static final Jackson JACKSON2 = new Jackson(
             "com.fasterxml.jackson.databind.ObjectMapper",
-            Codec::jackson2,
             List.of("spring.jackson.deserialization", "spring.jackson2.deserialization"));
-    private static final Jackson JACKSON3 = new Jackson(
-            "tools.jackson.databind.ObjectMapper", Codec::jackson3, List.of("spring.jackson.datatype.datetime"));
+    private static final Jackson JACKSON3 =
+            new Jackson("tools.jackson.databind.ObjectMapper", List.of("spring.jackson.datatype.datetime"));
 
     private ApplicationCodec() {}
 
@@ -31,6 +29,7 @@ public final class ApplicationCodec {
      *
      * @param context the application
      * @return a codec on the only or primary mapper bean, or the default codec
+     * @throws dev.fanout.StartRefusedException if that mapper wraps or unwraps root values
      */
     public static Codec of(ApplicationContext context) {
         String preferred = context.getEnvironment().getProperty("spring.http.converters.preferred-json-mapper");
@@ -42,8 +41,7 @@ public final class ApplicationCodec {
                 .orElseGet(Codec::defaultCodec);
     }
 
-    private record Jackson(
-            String mapperClass, BiFunction<Object, Boolean, Codec> factory, List<String> featurePrefixes) {
+    private record Jackson(String mapperClass, List<String> featurePrefixes) {
 
         /** Jackson enables the feature by default, so only the property shows that the application has chosen it. */
         boolean configuresOffsets(ApplicationContext context) {
@@ -64,7 +62,7 @@ public final class ApplicationCodec {
                 LOG.info("fanout uses none of the {} beans, because none is primary", mapperClass);
             }
             try {
-                return Optional.ofNullable(mapper).map(bean -> factory.apply(bean, !configuresOffsets(context)));
+                return Optional.ofNullable(mapper).map(bean -> Codec.basedOn(bean, !configuresOffsets(context)));
             } catch (IllegalArgumentException notJson) {
                 LOG.info("fanout does not use the application's mapper bean: {}", notJson.getMessage());
                 return Optional.empty();

@@ -3,20 +3,17 @@ package dev.fanout.spring.boot.autoconfigure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.fanout.Codec;
 import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.util.ClassUtils;
 
@@ -46,31 +43,27 @@ class FanoutCodecAutoConfigurationTest {
         public List<String> roles = List.of("USER");
     }
 
-    @JsonInclude(JsonInclude.Include.ALWAYS)
-    public static class CompleteRolesChanged extends RolesChanged {}
-
-    @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void an_inclusion_that_changes_a_value_causes_one_warning_whose_remedy_works(CapturedOutput output) {
-        String jackson = ClassUtils.isPresent(BOOT3_JACKSON, null) ? BOOT3_JACKSON : BOOT4_JACKSON;
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "default-property-inclusion=non_empty",
+                "default-property-inclusion=non_default",
+                "serialization.write-empty-json-arrays=false"
+            })
+    void the_codec_keeps_a_value_that_the_applications_mapper_omits(String property) {
+        boolean boot3 = ClassUtils.isPresent(BOOT3_JACKSON, null);
         RolesChanged cleared = new RolesChanged();
         cleared.roles = List.of();
-        RolesChanged complete = new CompleteRolesChanged();
-        complete.roles = List.of();
 
-        runner.withConfiguration(AutoConfigurations.of(ClassUtils.resolveClassName(jackson, null)))
-                .withPropertyValues("spring.jackson.default-property-inclusion=non_empty")
+        runner.withConfiguration(
+                        AutoConfigurations.of(ClassUtils.resolveClassName(boot3 ? BOOT3_JACKSON : BOOT4_JACKSON, null)))
+                .withPropertyValues("spring.jackson." + property)
                 .run(context -> {
-                    Codec codec = context.getBean(Codec.class);
-                    assertThat(codec.encode(cleared)).isEqualTo("{}");
-                    assertThat(codec.encode(cleared)).isEqualTo("{}");
-                    assertThat(codec.decode(codec.encode(complete), CompleteRolesChanged.class).roles)
-                            .isEmpty();
+                    assertThat(context.getBean(Codec.class).encode(cleared)).isEqualTo("{\"roles\":[]}");
+                    Object mapper = context.getBean(boot3 ? "jacksonObjectMapper" : "jacksonJsonMapper");
+                    String response = ReflectionTestUtils.invokeMethod(mapper, "writeValueAsString", cleared);
+                    assertThat(response).isEqualTo("{}");
                 });
-
-        assertThat(output.getAll())
-                .containsOnlyOnce("would arrive with other values")
-                .contains("$RolesChanged would arrive", "[roles]", "@JsonInclude(JsonInclude.Include.ALWAYS)");
     }
 
     record Booked(OffsetDateTime offset, ZonedDateTime zoned) {}

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.json;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which values fanout's copy of a mapper may omit, for both Jackson versions. An omitted value arrives as its
+ * field's initial value: an event that clears a list would leave it filled. A {@code CUSTOM} filter always stays,
+ * because it may hide a secret.
+ */
+final class Inclusions {
+
+    private Inclusions() {}
+
+    /** Replaces the inclusion of a mapper or of a config override with one that omits nothing. */
+    static JsonInclude.@Nullable Value configured(JsonInclude.@Nullable Value inclusion) {
+        return inclusion == null ? null : replace(inclusion, Include.USE_DEFAULTS);
+    }
+
+    /** Replaces the inclusion of an annotated class, or of a property of that type, with one that omits only nulls. */
+    static JsonInclude.Value annotated(JsonInclude.Value inclusion, Class<?> type) {
+        // Jackson applies the filter for a reference's content only when it tests whether the reference is empty.
+        boolean filtersReference = inclusion.getContentInclusion() == Include.CUSTOM
+                && (type == Optional.class || type == AtomicReference.class);
+        return filtersReference ? inclusion : replace(inclusion, Include.NON_NULL);
+    }
+
+    private static JsonInclude.Value replace(JsonInclude.Value inclusion, Include replacement) {
+        JsonInclude.Value values =
+                omits(inclusion.getValueInclusion()) ? inclusion.withValueInclusion(replacement) : inclusion;
+        return omits(values.getContentInclusion()) ? values.withContentInclusion(replacement) : values;
+    }
+
+    private static boolean omits(Include include) {
+        return include != Include.ALWAYS && include != Include.USE_DEFAULTS && include != Include.CUSTOM;
+    }
+
+    /**
+     * Returns whether a class's annotation compares its properties with those of a new instance. Jackson then writes a
+     * null that replaces an initial value, and the copy must write it too.
+     */
+    static boolean comparesWithNewInstance(@Nullable JsonInclude annotation) {
+        return annotation != null && annotation.value() == Include.NON_DEFAULT;
+    }
+
+    /** Lets a mapper read the nulls that it writes. {@code AS_EMPTY} stays: stored payloads may lack empty values. */
+    static JsonSetter.Value readingNulls(JsonSetter.Value nulls) {
+        return JsonSetter.Value.construct(
+                nulls.getValueNulls() == Nulls.AS_EMPTY ? Nulls.AS_EMPTY : Nulls.DEFAULT,
+                nulls.getContentNulls() == Nulls.AS_EMPTY ? Nulls.AS_EMPTY : Nulls.DEFAULT);
+    }
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.json;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.databind.AnnotationIntrospector;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationConfig;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.cfg.MutableConfigOverride;
+import com.fasterxml.jackson.databind.introspect.Annotated;
+import com.fasterxml.jackson.databind.introspect.AnnotationIntrospectorPair;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
+import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
+import com.fasterxml.jackson.databind.ser.std.NullSerializer;
+import com.fasterxml.jackson.databind.type.TypeBindings;
+import com.fasterxml.jackson.databind.type.TypeFactory;
+import com.fasterxml.jackson.databind.type.TypeModifier;
+import java.lang.reflect.Type;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/** Applies {@link Inclusions} to a copy of a Jackson 2 mapper, and turns off the features that drop values. */
+final class Jackson2InclusionModule extends SimpleModule {
+
+    private static final long serialVersionUID = 1L;
+
+    Jackson2InclusionModule() {
+        super(Jackson2InclusionModule.class.getName());
+    }
+
+    @Override
+    @SuppressWarnings("deprecation") // Applications can still disable these features.
+    public void setupModule(SetupContext context) {
+        ObjectMapper copy = context.getOwner();
+        SerializationConfig config = copy.getSerializationConfig();
+        Consumer<Class<?>> overrides = type -> resetOverride(config, type);
+        copy.setConfig(config.with(new Annotations(config.getAnnotationIntrospector(), overrides)))
+                .setDefaultPropertyInclusion(Inclusions.configured(config.getDefaultPropertyInclusion()))
+                .setDefaultSetterInfo(Inclusions.readingNulls(config.getDefaultSetterInfo()))
+                .enable(SerializationFeature.WRITE_EMPTY_JSON_ARRAYS, SerializationFeature.WRITE_NULL_MAP_VALUES)
+                .configure(JsonNodeFeature.WRITE_NULL_PROPERTIES, true)
+                .configure(JsonNodeFeature.READ_NULL_PROPERTIES, true);
+        context.addBeanSerializerModifier(new InitialValues());
+        // Jackson does not list the config overrides, so each is reset when Jackson resolves its type.
+        context.addTypeModifier(new TypeModifier() {
+            @Override
+            public JavaType modifyType(JavaType type, Type declared, TypeBindings bindings, TypeFactory factory) {
+                overrides.accept(type.getRawClass());
+                if (type.getContentType() != null) {
+                    List.of(Map.class, type.getContentType().getRawClass()).forEach(overrides);
+                }
+                return type;
+            }
+        });
+    }
+
+    /** The copy has its own overrides. Threads may race here, because they all write the same values. */
+    private static void resetOverride(SerializationConfig config, Class<?> type) {
+        if (config.findConfigOverride(type) instanceof MutableConfigOverride override) {
+            override.setInclude(Inclusions.configured(override.getInclude()))
+                    .setIncludeAsProperty(Inclusions.configured(override.getIncludeAsProperty()));
+        }
+    }
+
+    private static final class Annotations extends AnnotationIntrospectorPair {
+
+        private static final long serialVersionUID = 1L;
+
+        private final transient Consumer<Class<?>> overrides;
+
+        Annotations(AnnotationIntrospector original, Consumer<Class<?>> overrides) {
+            super(original, AnnotationIntrospector.nopInstance());
+            this.overrides = overrides;
+        }
+
+        @Override
+        public JsonInclude.Value findPropertyInclusion(Annotated annotated) {
+            // Jackson resolves the subclass of a generic type without the type modifiers.
+            overrides.accept(annotated.getRawType());
+            return Inclusions.annotated(super.findPropertyInclusion(annotated), annotated.getRawType());
+        }
+    }
+
+    /** Implements {@link Inclusions#comparesWithNewInstance}. */
+    private static final class InitialValues extends BeanSerializerModifier {
+
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public List<BeanPropertyWriter> changeProperties(
+                SerializationConfig config, BeanDescription bean, List<BeanPropertyWriter> properties) {
+            Object initial = Inclusions.comparesWithNewInstance(
+                            bean.getClassAnnotations().get(JsonInclude.class))
+                    ? bean.instantiateBean(config.canOverrideAccessModifiers())
+                    : null;
+            for (BeanPropertyWriter property : properties) {
+                if (initial != null
+                        && !property.isVirtual()
+                        && !property.hasNullSerializer()
+                        && property.getAnnotation(JsonInclude.class) == null
+                        && property.getMember().getValue(initial) != null) {
+                    property.assignNullSerializer(NullSerializer.instance);
+                }
+            }
+            return properties;
+        }
+    }
+}
