@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+package com.example.reference;
+
+import dev.fanout.Event;
+import dev.fanout.spring.boot.FanoutSubscriber;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+class OrderCache {
+    final Map<String, String> cache = new ConcurrentHashMap<>();
+
+    // snippet: spring-subscriber
+    @FanoutSubscriber(stream = "orders", types = "order.*", onGap = "clear")
+    public void evict(Event event) {
+        cache.remove(event.entity().id());
+    }
+
+    public void clear() {
+        cache.clear();
+    }
+    // end
+}
