@@ -25,7 +25,7 @@ class Totals {
     }
     // end
 
-    // snippet: spring-reset
+    // snippet: spring-reset-totals
     @OnReset("totals")
     public void reset() {
         jdbc.update("delete from total");
