@@ -26,6 +26,15 @@ class SchemaPageTest {
     }
 
     @Test
+    void other_pages_give_the_number_of_tables(TestDatabase database) throws IOException {
+        long tables = database.number("select count(*) from pg_tables where schemaname = 'fanout'");
+        assertThat(Files.readString(Path.of("../../README.md"))).contains("adds " + tables + " tables");
+        assertThat(Files.readString(Path.of("../guide/why.md"))).contains("adds " + tables + " tables");
+        assertThat(Files.readString(Path.of("../maintainers/benchmarks.md")))
+                .contains("| Tables | 0 | 1 | " + tables + " |");
+    }
+
+    @Test
     void the_page_lists_every_view(TestDatabase database) throws IOException {
         assertThat(documented("Views"))
                 .containsExactlyInAnyOrderElementsOf(
