@@ -68,6 +68,19 @@ class DocumentsTest {
     }
 
     @Test
+    void no_page_of_the_reference_or_the_recipes_has_more_than_3000_words() throws IOException {
+        List<String> longer = List.of("problems.md", "configuration.md", "failures.md");
+        for (Path page : SnippetsTest.documents()) {
+            if ((page.getParent().endsWith("reference") || page.getParent().endsWith("recipes"))
+                    && !longer.contains(page.getFileName().toString())) {
+                assertThat(Files.readString(page).strip().split("\\s+", -1).length)
+                        .as("words in %s, including code", page)
+                        .isLessThanOrEqualTo(3_000);
+            }
+        }
+    }
+
+    @Test
     void no_paragraph_list_item_or_table_row_has_more_than_80_words() throws IOException {
         for (Path page : SnippetsTest.documents()) {
             String prose = Files.readString(page).replaceAll("(?s)```.*?```", "");
