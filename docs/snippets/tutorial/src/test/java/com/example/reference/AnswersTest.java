@@ -88,6 +88,7 @@ class AnswersTest {
     record Envelope<T>(T content) {}
 
     @FanoutEvent(type = "order.detailed")
+    @SuppressWarnings("ArrayRecordComponent") // The manual lists byte[] among the possible values.
     record Detailed(
             UUID id,
             BigDecimal total,
