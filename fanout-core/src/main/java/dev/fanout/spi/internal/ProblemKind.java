@@ -114,10 +114,6 @@ public enum ProblemKind {
             Properties such as `fanout.streams.orders.history` have no effect, because that stream has no entity type,
             child or record. The starter names a default stream after its entity type, such as `order`.
             Remedy: Use the name that the problem suggests, or set the stream's `entities`."""),
-    HISTORY_EXPIRES(Rule.ADVICE, """
-            A `@FanoutHandler` has `@OnReset` or `fromHistory`, but its default stream keeps only a window of the
-            history, so a rebuild is refused. The subject is the handler.
-            Remedy: Set the `history` property that the problem names to `all`, or to the window that you intend."""),
     HIBERNATE_CACHE(Rule.ADVICE, """
             A [loader](document-loaders.md#spring-boot) reads Hibernate's second-level cache, so its documents can be
             stale.
@@ -219,8 +215,8 @@ public enum ProblemKind {
             An instance missed events, because they expired under `dropBehind` before it read them.
             Remedy: Repair what its consumer missed. Then run `fanout resolve queue_lost_records QUEUE`."""),
     IGNORED_TENANT(Rule.ERROR_BUT_HEALTHY, """
-            A `@FanoutConsumer` without `tenant` missed another tenant's event.
-            Remedy: Set `tenant` to `ALL_TENANTS` or `"default"`."""),
+            A `@FanoutConsumer` without `tenant` missed another tenant's event, because it shares its queue or does not declare it.
+            Remedy: Give the bean a queue of its own and set `stream`, or set `tenant` to `"default"`."""),
     ITEMS_SKIPPED(Rule.ERROR_BUT_HEALTHY, """
             A consumer of `ALL_INSTANCES` skipped items without a method.
             Remedy: Add the method and enqueue the events again, or narrow the instances' filters. Then run `fanout

@@ -81,7 +81,9 @@ public final class HandlerRegistry
         this.properties = properties;
         this.resources = resources;
         List<DeclaredBean> beans = DeclaredBean.all(factory, properties);
+        EventClasses.scan(factory, resources);
         beans.forEach(this::read);
+        consumers.replaceAll(consumer -> consumer.among(consumers));
         this.handlers = HandlerDefinition.all(beans, resources);
     }
 
