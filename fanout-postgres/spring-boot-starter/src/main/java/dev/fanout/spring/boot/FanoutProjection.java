@@ -101,6 +101,16 @@ public @interface FanoutProjection {
     String delay() default "0s";
 
     /**
+     * Whether the stream's retention may remove events that the projection has not read, as suits click statistics. By default
+     * they wait, however long it is paused or failing.
+     *
+     * @return true to lose them instead; the status counts them
+     * @see dev.fanout.ChildSpec#dropBehind()
+     * @since 0.13.0
+     */
+    boolean dropBehind() default false;
+
+    /**
      * The intervals at which parked entities are requeued automatically.
      *
      * @return comma-separated durations such as {@code 5m, 1h, 6h, 1d}, of which the last repeats; empty for the

@@ -52,7 +52,7 @@ import org.springframework.util.unit.DataSize;
  * @param retrySchedule Intervals at which every child without a schedule of its own requeues its parked entities and dead
  *     items. The last one repeats.
  * @param retryTransientFailures Whether children without a retry schedule retry network errors and timeouts for about three days.
- * @param streamRetention Time for which published events stay available to lagging children, unless the stream sets its own.
+ * @param streamRetention Time for which the log keeps events that every child has read, unless the stream sets its own.
  * @param retentionFloor Shortest retention that a stream may declare. Lower it only in tests.
  * @param historyRetention Age at which events that no projection needs for a rebuild are pruned from the history. Zero turns
  *     pruning off.
@@ -135,7 +135,7 @@ public record FanoutProperties(
      * @param partitions Number of partitions, from 1 to 1024.
      * @param partitioner Whether events are partitioned by entity or by tenant.
      * @param lane Outbox lane, from 0 to 7. Each lane has its own relay.
-     * @param retention Time for which published events stay available. By default fanout.stream-retention.
+     * @param retention Time for which the log keeps events that every child has read. By default fanout.stream-retention.
      * @param history Events that stay in the history: all, latest, or a window such as 7d. By default the stored
      *     policy, or all.
      */
@@ -232,7 +232,7 @@ public record FanoutProperties(
      *
      * @param late Age of the oldest waiting event at which a lag counts as a burst.
      * @param stuck Time for which such a lag may fail to shrink before it counts as stuck.
-     * @param retentionUsed Share of a stream's retention from which an unread event is reported.
+     * @param retentionUsed Share of a stream's retention from which an unread event of a child with dropBehind is reported.
      */
     public record Lag(
             @DefaultValue("30s") Duration late,

@@ -54,6 +54,7 @@ public record SinkProperties(
      * @param onMappingChange What a change does that needs a rebuild: "report" or "rebuild".
      * @param fromHistory Whether a new sink first receives the stream's history. By default it does. With true, the status also
      *     reports a sink that has run before and lacks earlier events.
+     * @param dropBehind Whether the stream's retention may remove events that the sink has not read. By default they wait.
      * @param enabled Whether this process declares the sink.
      */
     public record OpenSearch(
@@ -65,6 +66,7 @@ public record SinkProperties(
             @DefaultValue("false") String existingIndex,
             @DefaultValue("report") String onMappingChange,
             @Nullable String fromHistory,
+            @DefaultValue("false") String dropBehind,
             @DefaultValue("true") String enabled) {}
 
     /**
@@ -76,6 +78,7 @@ public record SinkProperties(
      * @param tombstonePayloads Whether the record of a deleted entity has the event's payload. With false its value is null, so
      *     that compaction removes the key.
      * @param fromHistory Whether a new sink first receives the stream's history.
+     * @param dropBehind Whether the stream's retention may remove events that the sink has not read. By default they wait.
      * @param enabled Whether this process declares the sink.
      */
     public record Kafka(
@@ -84,5 +87,6 @@ public record SinkProperties(
             @DefaultValue("/fanout") String source,
             @DefaultValue("true") String tombstonePayloads,
             @DefaultValue("false") String fromHistory,
+            @DefaultValue("false") String dropBehind,
             @DefaultValue("true") String enabled) {}
 }

@@ -138,11 +138,11 @@ class HotelUpgradeTest {
         assertThat(database.column(PRUNED)).isEqualTo(pruned);
         assertThat(database.column(POLICIES))
                 .containsExactlyInAnyOrder(
-                        // The starter chose these windows.
-                        "booking 7d",
-                        "charge 7d",
-                        "deposit 7d",
-                        "fanout-unordered 7d",
+                        // The starter had chosen 7 days for these.
+                        "booking all",
+                        "charge all",
+                        "deposit all",
+                        "fanout-unordered all",
                         // The application declares this one, and an operator set the last two.
                         "click 7d",
                         "stays 7d",
@@ -164,7 +164,7 @@ class HotelUpgradeTest {
     }
 
     @Test
-    void retention_applies_to_the_log_of_a_paused_handler() throws Exception {
+    void retention_keeps_the_unread_records_of_a_paused_handler() throws Exception {
         database.execute(PaymentUpgradeTest.ADOPT_DATABASE);
         database.execute("update fanout.log set committed_at = committed_at - interval '8 days' where " + REVIEWS);
         String positions = "select position from fanout.log where " + REVIEWS + " order by position";
@@ -174,10 +174,10 @@ class HotelUpgradeTest {
         hotel(false).withPropertyValues("fanout.reconcile-interval=50ms").run(context -> {
             // "thank" has read only the first record. One statement removes all that may go.
             await().atMost(TIMEOUT).until(() -> !database.column(positions).contains("0"));
-            assertThat(database.column(positions)).containsExactly("3");
+            assertThat(database.column(positions)).containsExactly("1", "2", "3");
 
             context.getBean(Fanout.class).children().resume("thank");
-            awaitDeliveries("thank ann 1,4");
+            awaitDeliveries("thank ann 1,2,3,4");
         });
     }
 

@@ -104,16 +104,17 @@ record ConsumerDefinition(
         ChildSpec<Connection> queue = named.renamedFrom(annotation.renamedFrom())
                 .optional("stream", annotation.stream(), ChildSpec::of)
                 .delay(annotation.delay())
+                .dropBehind(annotation.dropBehind())
                 .retrySchedule(annotation.retrySchedule())
                 .retryOn(annotation.retryOn())
                 .noRetryOn(annotation.noRetryOn())
                 .backOffByInstance(annotation.backOffByInstance())
                 .child()
                 .retryTransientFailures(annotation.retryTransientFailures());
-        String retryAttribute = differentRetryAttribute(queue, named.child());
-        if (queue.stream() == null && retryAttribute != null) {
-            throw bean.refused(retryAttribute + " belongs to the queue's declaration; set stream to declare the queue,"
-                    + " or move " + retryAttribute + " there");
+        String attribute = differentQueueAttribute(queue, named.child());
+        if (queue.stream() == null && attribute != null) {
+            throw bean.refused(attribute + " belongs to the queue's declaration; set stream to declare the queue,"
+                    + " or move " + attribute + " there");
         }
         if (queue.stream() == null && !queue.delay().isZero()) {
             throw bean.refused(
@@ -181,20 +182,23 @@ record ConsumerDefinition(
             throw bean.refused(other.bean + " declares queue '" + queue.name()
                     + "' with another renamedFrom; set the same value on both");
         }
-        String retryAttribute = differentRetryAttribute(queue, other.queue);
-        if (queue.stream() != null && other.queue.stream() != null && retryAttribute != null) {
-            throw bean.refused(other.bean + " declares queue '" + queue.name() + "' with another " + retryAttribute
+        String attribute = differentQueueAttribute(queue, other.queue);
+        if (queue.stream() != null && other.queue.stream() != null && attribute != null) {
+            throw bean.refused(other.bean + " declares queue '" + queue.name() + "' with another " + attribute
                     + "; set the same value on both");
         }
     }
 
-    private static @Nullable String differentRetryAttribute(ChildSpec<?> one, ChildSpec<?> other) {
+    private static @Nullable String differentQueueAttribute(ChildSpec<?> one, ChildSpec<?> other) {
         if (!one.retryIntervals().equals(other.retryIntervals())
                 || one.inheritsRetrySchedule() != other.inheritsRetrySchedule()) {
             return "retrySchedule";
         }
         if (one.retriesTransientFailures() != other.retriesTransientFailures()) {
             return "retryTransientFailures";
+        }
+        if (one.dropsBehind() != other.dropsBehind()) {
+            return "dropBehind";
         }
         if (one.backsOffByInstance() != other.backsOffByInstance()) {
             return "backOffByInstance";

@@ -79,6 +79,7 @@ record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, Bean
                 .renamedFrom(annotation.renamedFrom())
                 .required("stream", annotation.stream(), ChildSpec::of)
                 .delay(annotation.delay())
+                .dropBehind(annotation.dropBehind())
                 .retrySchedule(annotation.retrySchedule())
                 .retryOn(annotation.retryOn())
                 .noRetryOn(annotation.noRetryOn())

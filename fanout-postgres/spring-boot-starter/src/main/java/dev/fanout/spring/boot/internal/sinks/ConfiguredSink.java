@@ -39,6 +39,7 @@ public final class ConfiguredSink {
             String name,
             @Nullable String stream,
             @Nullable String fromHistory,
+            String dropBehind,
             Class<?> type,
             Function<ConfiguredSink, Object> creator) {
         this.key = "fanout." + module + "." + name;
@@ -59,7 +60,9 @@ public final class ConfiguredSink {
                 "latestOnly",
                 module.equals("opensearch"),
                 "fromHistory",
-                fromHistory != null && isOn(key + ".from-history", fromHistory));
+                fromHistory != null && isOn(key + ".from-history", fromHistory),
+                "dropBehind",
+                isOn(key + ".drop-behind", dropBehind));
         this.annotation =
                 MergedAnnotation.of(FanoutProjection.class, attributes).synthesize();
     }
@@ -102,6 +105,7 @@ public final class ConfiguredSink {
                         name,
                         values.stream(),
                         values.fromHistory(),
+                        values.dropBehind(),
                         type,
                         sink -> OpenSearchSinks.create(sink, index, values, host)));
             }
@@ -119,6 +123,7 @@ public final class ConfiguredSink {
                         name,
                         values.stream(),
                         values.fromHistory(),
+                        values.dropBehind(),
                         type,
                         sink -> KafkaSinks.create(sink, topic, values.source().strip(), tombstonePayloads, host)));
             }
