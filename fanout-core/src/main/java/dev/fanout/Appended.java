@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The result of one append. The events exist once the transaction commits.
+ * The result of one append. The events exist once the transaction commits, unless the append was {@linkplain #ignored() ignored}.
  *
  * @param entity the target entity
  * @param events the events in order, at least one
@@ -40,6 +40,18 @@ public record Appended(EntityRef entity, List<Id> events, Set<String> streams, b
         if (events.isEmpty()) {
             throw new IllegalArgumentException("an append has at least one event");
         }
+    }
+
+    /**
+     * Returns whether nothing was written, because the caller was applying a {@linkplain Event#replayed() replayed} event.
+     * The events then have version 0, ids that no stored event has, and no streams. Waiting for them returns
+     * {@link Applied#FILTERED} at once.
+     *
+     * @return whether the append was ignored
+     * @since 0.13
+     */
+    public boolean ignored() {
+        return version() == 0;
     }
 
     /** {@return the entity's version after the append, which the next append should expect} */

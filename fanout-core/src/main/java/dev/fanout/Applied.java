@@ -16,8 +16,8 @@ public enum Applied {
     PARKED,
 
     /**
-     * The event will never reach the child. It was not published to a stream that leads there, a filter excludes it, or
-     * its transaction rolled back and another event has its version.
+     * The event will never reach the child. It was not published to a stream that leads there, a filter excludes it, its
+     * append was {@linkplain Appended#ignored() ignored}, or its transaction rolled back and another event has its version.
      */
     FILTERED,
 

@@ -26,7 +26,8 @@ import java.util.UUID;
  *     than the stream's retention
  * @param replayed whether a rebuild or an audit's repair is delivering a past event, which may predate the child.
  *     If so, skip irreversible side effects such as emails
- *     or payments
+ *     or payments. fanout ignores timers and appends without an idempotency key. A parked event that has never succeeded
+ *     is not a replay in a rebuild in place
  */
 public record Event(
         UUID id,

@@ -19,7 +19,7 @@ import dev.fanout.internal.admin.TimerScheduler;
 import dev.fanout.internal.append.AppendPlan;
 import dev.fanout.internal.append.BatchOrder;
 import dev.fanout.internal.append.FanoutInterceptorChain;
-import dev.fanout.internal.delivery.ReplayAppendDetector;
+import dev.fanout.internal.append.ReplayedAppends;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.lag.RenamedChildProblems;
 import dev.fanout.internal.runtime.ArgumentChecks;
@@ -31,6 +31,7 @@ import dev.fanout.spi.internal.AcceptedLosses;
 import dev.fanout.spi.internal.Acknowledgements;
 import dev.fanout.spi.internal.CallThread;
 import dev.fanout.spi.internal.DeliveryScope;
+import dev.fanout.spi.internal.HandlerCall;
 import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.time.Instant;
@@ -188,6 +189,10 @@ public final class Fanout<T> implements AutoCloseable {
      * and, once every ten seconds in a process that only appends, an append that {@linkplain Append#publish names its
      * streams}.
      *
+     * <p>While the calling thread applies a {@linkplain Event#replayed() replayed} event, the append is checked and then
+     * {@linkplain Appended#ignored() ignored}, unless it has an {@linkplain Append#key(String) idempotency key}. That includes
+     * the callbacks of the delivery's commit, but neither other threads nor the SQL functions that append.
+     *
      * @param tx the application's open transaction
      * @param append the entity and its new events
      * @return the ids and versions of the appended events
@@ -202,7 +207,7 @@ public final class Fanout<T> implements AutoCloseable {
     /**
      * Appends events to many entities in one round trip. Entities are locked in a fixed order, so two batches cannot
      * deadlock. The events are written in the order of the list. A batch over {@link Settings#batchBytes()} is refused,
-     * and nothing is written.
+     * and nothing is written. For a replayed event, only the appends with an idempotency key are written.
      *
      * @param tx the application's open transaction
      * @param batch the appends; an entity may occur more than once
@@ -212,6 +217,17 @@ public final class Fanout<T> implements AutoCloseable {
      */
     public List<Appended> append(T tx, List<Append> batch) {
         List<Append> appends = ArgumentChecks.requireNonNullElements("batch", batch);
+        return HandlerCall.isReplay()
+                ? ReplayedAppends.append(
+                        engine.store().appends(),
+                        tx,
+                        appends,
+                        ignored -> plan(tx, ignored),
+                        keyed -> interceptAndWrite(tx, keyed))
+                : interceptAndWrite(tx, appends);
+    }
+
+    private List<Appended> interceptAndWrite(T tx, List<Append> appends) {
         FanoutInterceptorChain fanoutInterceptorChain = engine.engineConfig().fanoutInterceptorChain();
         return fanoutInterceptorChain.isEmpty()
                 ? write(tx, plan(tx, appends))
@@ -224,11 +240,6 @@ public final class Fanout<T> implements AutoCloseable {
 
     private List<Appended> write(T tx, AppendPlan plan) {
         List<Appended> appended = plan.appended(BatchOrder.append(engine.store(), tx, plan.appends()));
-        for (int i = 0; i < appended.size(); i++) {
-            if (!appended.get(i).repeated()) {
-                ReplayAppendDetector.appended(plan.appends().get(i));
-            }
-        }
         engine.appended(false);
         return appended;
     }
@@ -262,15 +273,21 @@ public final class Fanout<T> implements AutoCloseable {
     }
 
     /**
-     * Cancels a timer of the default tenant.
+     * Cancels a timer without naming its tenant. On the thread of a projection, consumer or subscriber, that is the tenant of
+     * the delivered event. Elsewhere it is the default tenant. This method never cancels another tenant's timer.
+     *
+     * <p>It refuses a list with events of several tenants. If the projection lets that exception pass, the engine repeats the
+     * events, and from then on passes it one tenant at a time.
      *
      * @param tx the application's open transaction
      * @param key the timer's key
      * @return whether the timer was still waiting
+     * @throws AppendRefusedException if you must name the tenant: the event's tenant lacks the key and the default tenant has
+     *     it, the delivered list has events of several tenants, or, outside a delivery, only other tenants have the key
      * @see #cancel(Object, String, String)
      */
     public boolean cancel(T tx, String key) {
-        return cancel(tx, EntityRef.DEFAULT_TENANT, key);
+        return new TimerScheduler<>(engine).cancel(tx, key);
     }
 
     /**

@@ -20,6 +20,8 @@ import java.util.Optional;
  *     may lack because of pruning, or that it was unordered although the child receives events in append order
  * @param elapsed the time since the start
  * @param ended the end time, by the database's clock; empty while the rebuild runs
+ * @param ignoredAppends the number of appends that were {@linkplain Appended#ignored() ignored} for its replayed events, in
+ *     transactions that committed; since 0.13
  */
 public record Rebuild(
         String child,
@@ -31,7 +33,8 @@ public record Rebuild(
         long parked,
         Optional<String> cause,
         Duration elapsed,
-        Optional<Instant> ended) {
+        Optional<Instant> ended,
+        long ignoredAppends) {
 
     /** How a child is rebuilt. */
     public enum Form {
@@ -73,6 +76,7 @@ public record Rebuild(
     @Override
     public String toString() {
         return progress() + ", " + state + " " + form + ", applied " + applied + ", parked " + parked
+                + (ignoredAppends == 0 ? "" : ", ignored appends " + ignoredAppends)
                 + cause.map(why -> " (" + why + ")").orElse("");
     }
 }

@@ -39,11 +39,11 @@ public interface Rebuilds<T> {
          */
         DRILL,
         /**
-         * Repeats irreversible side effects. Delivers events with {@link Event#replayed()} false, and also accepts a
-         * projection that does not override {@code reset}.
+         * Repeats irreversible side effects, appends and timers. Delivers events with {@link Event#replayed()} false, and also
+         * accepts a projection that does not override {@code reset}.
          */
         SIDE_EFFECTS,
-        /** Rebuilds although history that the child would need was pruned, or parked events may set timers. */
+        /** Rebuilds although history that the child would need was pruned. */
         INCOMPLETE,
         /** Rebuilds although that deletes a search index that another database created or writes to. */
         FORCE

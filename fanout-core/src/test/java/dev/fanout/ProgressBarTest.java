@@ -43,10 +43,11 @@ class ProgressBarTest {
                 1,
                 Optional.of("no such kind"),
                 Duration.ofSeconds(10),
-                Optional.empty());
+                Optional.empty(),
+                3);
         assertThat(half)
                 .hasToString("names: 500,000 of 1,000,000, 50,000/s, 10 s left, FILLING IN_PLACE, applied 499000,"
-                        + " parked 1 (no such kind)");
+                        + " parked 1, ignored appends 3 (no such kind)");
     }
 
     /** Shows something that is through at the last of these moments. */

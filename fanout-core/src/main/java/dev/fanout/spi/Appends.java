@@ -162,6 +162,17 @@ public interface Appends<T> {
     List<Result> append(T tx, List<EntityAppend> batch);
 
     /**
+     * Adds ignored appends to the report of the rebuild that has created an attachment, if the transaction commits. Does nothing
+     * if there is no such rebuild. MUST NOT wait for another transaction that counts.
+     *
+     * @param tx the application's open transaction
+     * @param attachment the attachment that is replaying events
+     * @param appends the number of appends
+     * @since 0.13
+     */
+    void countIgnored(T tx, Layout.Attachment attachment, int appends);
+
+    /**
      * Reads an entity in the application's transaction.
      *
      * @param tx the application's transaction

@@ -193,6 +193,26 @@ public interface History {
     }
 
     /**
+     * A range of an entity's versions.
+     *
+     * @param first the lowest version
+     * @param last the highest version
+     * @since 0.13
+     */
+    record Versions(long first, long last) {}
+
+    /**
+     * Reads the first deliveries that the child had parked before a rebuild in place, and that no earlier attachment has applied
+     * since. Their side effects have not run. Omits those that an operator had asked to discard.
+     *
+     * @param rebuild the rebuild
+     * @param partition the partition that is backfilled; the result may include the entities of others
+     * @return the versions, by entity number; empty if the rebuild repeats side effects or fills a new generation
+     * @since 0.13
+     */
+    Map<Long, Versions> parkedBefore(Rebuilding rebuild, int partition);
+
+    /**
      * Reads the backfill checkpoint of a partition.
      *
      * @param rebuild the rebuild

@@ -4,7 +4,6 @@ package dev.fanout.spring;
 import dev.fanout.Append;
 import dev.fanout.AppendRefusedException;
 import dev.fanout.Appended;
-import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.VersionConflictException;
 import java.sql.Connection;
@@ -111,14 +110,14 @@ public final class SpringAppender {
     }
 
     /**
-     * Cancels a timer of the default tenant.
+     * Cancels a timer of the delivered event's tenant, or else of the default tenant, like {@link Fanout#cancel(Object, String)}.
      *
      * @param key the timer's key
      * @return whether the timer was still waiting
-     * @throws AppendRefusedException if the thread has no active, writable transaction
+     * @throws AppendRefusedException if the thread has no active, writable transaction, or you must name the tenant
      */
     public boolean cancel(String key) {
-        return cancel(EntityRef.DEFAULT_TENANT, key);
+        return inTransaction(tx -> fanout.cancel(tx, key));
     }
 
     /**

@@ -127,6 +127,9 @@ public final class AppendRecorder<T> extends ForwardingStore<T> {
         }
 
         @Override
+        public void countIgnored(T tx, Layout.Attachment attachment, int appends) {}
+
+        @Override
         public Optional<Entity> find(T tx, EntityRef entity) {
             return committed(own -> store.appends().find(own, entity));
         }

@@ -40,6 +40,13 @@ final class RecordingTimers<T> implements Timers<T> {
     }
 
     @Override
+    public boolean exists(T tx, String name, boolean inDefaultTenant) {
+        try (MemoryTransaction own = store.database().begin()) {
+            return timers.exists(own, name, inDefaultTenant);
+        }
+    }
+
+    @Override
     public Poll poll() {
         return new Poll(false, Optional.empty());
     }

@@ -2,11 +2,14 @@
 package dev.fanout.internal.admin;
 
 import dev.fanout.Append;
+import dev.fanout.EntityRef;
 import dev.fanout.internal.append.AppendPlan;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.timer.TimerRouter;
 import dev.fanout.spi.Appends.EntityAppend;
 import dev.fanout.spi.internal.DeliveryScope;
+import dev.fanout.spi.internal.HandlerCall;
+import dev.fanout.spi.internal.TimerTenant;
 import dev.fanout.spi.internal.Timers;
 import dev.fanout.spi.internal.Timers.Timer;
 import java.time.Instant;
@@ -29,7 +32,7 @@ public final class TimerScheduler<T> {
     public void schedule(T tx, String name, Instant dueAt, Append append, Supplier<AppendPlan> planner) {
         Timers.Key key = new Timers.Key(append.entity().tenant(), name);
         Timers.check(dueAt, append);
-        if (DeliveryScope.isReplay()) {
+        if (HandlerCall.isReplay()) {
             reportSkipped(tx);
             return;
         }
@@ -40,10 +43,20 @@ public final class TimerScheduler<T> {
         engine.timerScheduled(timers(tx).schedule(tx, timer, DeliveryScope.versionOf(append.entity())));
     }
 
+    /** Deletes a timer of the tenant that {@link TimerTenant} selects, and returns whether it existed. */
+    public boolean cancel(T tx, String name) {
+        return HandlerCall.isReplay()
+                ? cancel(tx, EntityRef.DEFAULT_TENANT, name)
+                : TimerTenant.cancel(
+                        Objects.requireNonNull(name, "key"),
+                        tenant -> cancel(tx, tenant, name),
+                        inDefaultTenant -> timers(tx).exists(tx, name, inDefaultTenant));
+    }
+
     /** Deletes a timer, and returns whether it existed. */
     public boolean cancel(T tx, String tenant, String name) {
         Timers.Key key = new Timers.Key(tenant, name);
-        if (DeliveryScope.isReplay()) {
+        if (HandlerCall.isReplay()) {
             reportSkipped(tx);
             return false;
         }

@@ -13,6 +13,7 @@ import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.AuditRecords;
 import dev.fanout.spi.internal.AuditRecords.EntityState;
 import dev.fanout.spi.internal.DeliveryScope;
+import dev.fanout.spi.internal.HandlerCall;
 import dev.fanout.spi.internal.engine.AuditedTable;
 import java.io.Flushable;
 import java.util.List;
@@ -122,12 +123,11 @@ final class ProjectionCaller<T> {
         public Optional<String> deliver(@Nullable Object tx) throws InterruptedException {
             try {
                 List<Outcome> outcomes = DeliveryScope.call(
-                        true,
                         () -> Optional.of(event),
                         null,
                         (repaired, stored) -> {},
                         () -> DeliveryScope.Sending.ALL,
-                        () -> apply(tx));
+                        () -> HandlerCall.deliver(List.of(event), null, () -> {}, () -> apply(tx)));
                 Outcome outcome = outcomes.isEmpty() ? null : outcomes.get(0);
                 if (outcome instanceof Outcome.Failed failed) {
                     return Optional.of(FailureText.summary(failed.cause()));

@@ -13,7 +13,6 @@ import dev.fanout.spi.internal.DeliveryScope;
 import dev.fanout.spi.internal.DeliveryScope.Sending;
 import dev.fanout.spi.internal.ReadTrackingList;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -90,29 +89,16 @@ public final class ProjectionInvoker {
         }
     }
 
-    /** Passes replayed and new events in separate calls, so that timers are ignored for exactly the replayed ones. */
     private DeliveryResult apply(List<Event> events, ProjectionCall projection, Scope scope) throws Exception {
-        List<Outcome> outcomes = new ArrayList<>(events.size());
-        while (outcomes.size() < events.size()) {
-            boolean replayed = events.get(outcomes.size()).replayed();
-            List<Event> run = events.subList(outcomes.size(), events.size()).stream()
-                    .takeWhile(event -> event.replayed() == replayed)
-                    .toList();
-            ReadTrackingList tracked = new ReadTrackingList(run);
-            List<Outcome> returned = inScope(replayed, tracked::furthestRead, scope, () -> projection.apply(tracked));
-            if (returned != null) {
-                eventsPassed.addAndGet(Math.min(0, Math.max(returned.size(), tracked.readUpTo()) - run.size()));
-                if (CallThread.hasNoticed() && !tracked.reportsInterrupt(returned)) {
-                    throw new InterruptedException("the projection acknowledged events after the interrupt");
-                }
-            }
-            DeliveryResult result = DeliveryResult.of(run, returned);
-            outcomes.addAll(result.outcomes());
-            if (result.failure() != null) {
-                break;
+        ReadTrackingList tracked = new ReadTrackingList(events);
+        List<Outcome> returned = inScope(tracked::furthestRead, scope, () -> projection.apply(tracked));
+        if (returned != null) {
+            eventsPassed.addAndGet(Math.min(0, Math.max(returned.size(), tracked.readUpTo()) - events.size()));
+            if (CallThread.hasNoticed() && !tracked.reportsInterrupt(returned)) {
+                throw new InterruptedException("the projection acknowledged events after the interrupt");
             }
         }
-        return DeliveryResult.of(events, outcomes);
+        return DeliveryResult.of(events, returned);
     }
 
     /** Returns an event as the projection receives it. */
@@ -121,13 +107,13 @@ public final class ProjectionInvoker {
     }
 
     /** Runs code that calls the projection. {@code current} supplies the event that is being applied. */
-    <R> R inScope(boolean replayed, Supplier<Optional<Event>> current, Scope scope, Callable<R> code) throws Exception {
+    <R> R inScope(Supplier<Optional<Event>> current, Scope scope, Callable<R> code) throws Exception {
         long begun = platform.nanoTime();
         Supplier<Sending> sending = () -> mayCall.getAsBoolean() && platform.nanoTime() - begun < SENDING_NANOS
                 ? Sending.ALL
                 : holdsLease.getAsBoolean() ? Sending.GAPS : Sending.NOTHING;
         Callable<R> tracked = () -> acknowledgements.call(code);
-        return DeliveryScope.call(replayed, current, childWithGaps, scope.conflicts, sending, scope.attempts, tracked);
+        return DeliveryScope.call(current, childWithGaps, scope.conflicts, sending, scope.attempts, tracked);
     }
 
     /** Sets the conditions under which a sink continues to send the events of a batch. */

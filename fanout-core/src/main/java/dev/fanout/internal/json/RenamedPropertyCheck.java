@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.json;
 
-import dev.fanout.spi.internal.DeliveryScope;
+import dev.fanout.spi.internal.HandlerCall;
 import java.lang.reflect.Field;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
@@ -57,7 +57,7 @@ final class RenamedPropertyCheck {
         }
         Class<?> type = value.getClass();
         int count = counts.computeIfAbsent(type, first -> new AtomicIntegerArray(2))
-                .getAndIncrement(DeliveryScope.isReplay() ? 1 : 0);
+                .getAndIncrement(HandlerCall.isReplay() ? 1 : 0);
         if ((count % SAMPLE == 0 || (count > 0 && count < FIRST)) && !finished.contains(type)) {
             try {
                 Object stored = parser.apply(json);

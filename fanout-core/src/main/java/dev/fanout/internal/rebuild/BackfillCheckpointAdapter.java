@@ -87,7 +87,7 @@ final class BackfillCheckpointAdapter<T> implements Cursors<T> {
         return cursors.gates(attachment, entities);
     }
 
-    /** Not needed here: the whole history is a replay, unless the rebuild repeats side effects. */
+    /** Not needed here: the reader decides which events of the history are replays. */
     @Override
     public Earlier earlier(Attachment attachment, int partition, Collection<Long> entities) {
         return Earlier.NOTHING;
@@ -95,7 +95,7 @@ final class BackfillCheckpointAdapter<T> implements Cursors<T> {
 
     @Override
     public void delivered(Attachment attachment, Map<Long, Long> versions) {
-        // Nothing to record: these events are replays now and on redelivery.
+        cursors.delivered(attachment, versions);
     }
 
     @Override

@@ -87,18 +87,14 @@ public record RebuildPlanner<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
                     "it also got events of another stream, through a child that is detached, and would get none of these; pass"
                             + " INCOMPLETE to rebuild without them");
         }
-        boolean hasParkedCalls =
-                Timers.of(store).filter(timers -> timers.hasParkedCalls(child)).isPresent();
-        if (form == Form.IN_PLACE && !effects && !how.contains(Option.INCOMPLETE) && hasParkedCalls) {
-            throw refused(
-                    spec,
-                    "it has parked events, and a rebuild neither schedules nor cancels their timers: requeue or discard"
-                            + " them first, or pass INCOMPLETE if they set no timers");
-        }
+        // A rebuild in place delivers parked events as new, and a switch waits for those that may set timers.
+        boolean deliversParked = form == Form.IN_PLACE
+                || Timers.of(store)
+                        .filter(timers -> timers.hasParkedCalls(child))
+                        .isPresent();
         String suffix = layout.attachment(child)
                 .filter(attached -> form != Form.DRILL)
-                .map(attached ->
-                        DeliveryGaps.epochSuffix(store, layout, attached, form == Form.BESIDE && hasParkedCalls))
+                .map(attached -> DeliveryGaps.epochSuffix(store, layout, attached, deliversParked))
                 .orElse("");
         return new History.Order(child, form, empties, effects, DeclarationMapper.epoch(store.platform()) + suffix);
     }

@@ -58,6 +58,7 @@ final class ResumableHistoryLogAdapter implements Log {
      */
     private boolean unstored;
 
+    private Map<Long, History.Versions> parkedBefore = Map.of();
     private long reads;
     private long cursorPosition;
     private long begin;
@@ -98,6 +99,7 @@ final class ResumableHistoryLogAdapter implements Log {
         if (ordered != null) {
             ordered.expectOrder(rebuild);
         }
+        parkedBefore = history.parkedBefore(rebuild, partition);
         place = history.place(rebuild, partition);
         unstored = false;
         backfillCutoff.begin(cursor);
@@ -129,7 +131,7 @@ final class ResumableHistoryLogAdapter implements Log {
                 record.committedAt(),
                 record.entityNo(),
                 record.size(),
-                rebuild.effects() ? event : event.asReplayed());
+                record.event().replayed() ? event.asReplayed() : event);
     }
 
     /** Returns whether the backfill is complete and stored as such. */
@@ -228,10 +230,17 @@ final class ResumableHistoryLogAdapter implements Log {
     private void extendPage(List<LogRecord> records) {
         List<LogRecord> placed = new ArrayList<>(page);
         for (LogRecord record : records) {
-            Event event = rebuild.effects() ? record.event() : record.event().asReplayed();
+            Event event = isReplay(record) ? record.event().asReplayed() : record.event();
             placed.add(new LogRecord(
                     begin + placed.size(), record.committedAt(), record.entityNo(), record.size(), event));
         }
         page = placed;
+    }
+
+    /** An event that was parked and has never succeeded is new, because its appends, timers and emails are still due. */
+    private boolean isReplay(LogRecord record) {
+        History.Versions parked = parkedBefore.get(record.entityNo());
+        long version = record.event().version();
+        return !rebuild.effects() && (parked == null || version < parked.first() || version > parked.last());
     }
 }

@@ -13,7 +13,9 @@ import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.internal.HandlerCall;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -148,7 +150,9 @@ final class LocalSubscription implements Subscription {
         } else {
             Event readable = event;
             String after = token.get();
-            acknowledge(call("onEvent", () -> subscriber.onEvent(readable, after)) ? null : Gap.SUBSCRIBER_FAILED);
+            boolean succeeded = HandlerCall.run(
+                    List.of(readable), () -> call("onEvent", () -> subscriber.onEvent(readable, after)));
+            acknowledge(succeeded ? null : Gap.SUBSCRIBER_FAILED);
         }
     }
 

@@ -35,7 +35,7 @@ public final class DeliveryGaps {
     /**
      * Returns the suffix for the epoch of a child's next attachment.
      *
-     * @param awaitsParked whether the rebuild waits for the child's parked events
+     * @param awaitsParked whether the rebuild waits for the child's parked events, or delivers them as new
      */
     public static String epochSuffix(Store<?> store, Layout layout, Attachment child, boolean awaitsParked) {
         List<String> lasting = new ArrayList<>(widenings(store, child));

@@ -25,13 +25,11 @@ public final class DeliveryScope {
 
     private final Supplier<Sending> sending;
     private final ToIntFunction<Event> attempts;
-    private final boolean replay;
     private final Supplier<Optional<Event>> event;
     private final @Nullable String childWithGaps;
     private final ObjLongConsumer<Event> conflicts;
 
     private DeliveryScope(
-            boolean replay,
             Supplier<Optional<Event>> event,
             @Nullable String childWithGaps,
             ObjLongConsumer<Event> conflicts,
@@ -39,14 +37,13 @@ public final class DeliveryScope {
             ToIntFunction<Event> attempts) {
         this.attempts = attempts;
         this.sending = sending;
-        this.replay = replay;
         this.event = event;
         this.childWithGaps = childWithGaps;
         this.conflicts = conflicts;
     }
 
     /**
-     * Runs code that applies a batch, whose events are either all replayed or all new.
+     * Runs code that applies a batch.
      *
      * @param event supplies the event that is being applied, or a later one of the batch
      * @param childWithGaps the child's name, if its replays may include events that it never received
@@ -54,14 +51,13 @@ public final class DeliveryScope {
      * @param sending supplies what a sink may still send
      */
     public static <R> R call(
-            boolean replay,
             Supplier<Optional<Event>> event,
             @Nullable String childWithGaps,
             ObjLongConsumer<Event> conflicts,
             Supplier<Sending> sending,
             Callable<R> code)
             throws Exception {
-        return call(replay, event, childWithGaps, conflicts, sending, any -> 1, code);
+        return call(event, childWithGaps, conflicts, sending, any -> 1, code);
     }
 
     /**
@@ -70,7 +66,6 @@ public final class DeliveryScope {
      * @param attempts returns the number of an event's current attempt, from 1; called only if the handler asks
      */
     public static <R> R call(
-            boolean replay,
             Supplier<Optional<Event>> event,
             @Nullable String childWithGaps,
             ObjLongConsumer<Event> conflicts,
@@ -79,7 +74,7 @@ public final class DeliveryScope {
             Callable<R> code)
             throws Exception {
         DeliveryScope outer = CURRENT.get();
-        CURRENT.set(new DeliveryScope(replay, event, childWithGaps, conflicts, sending, attempts));
+        CURRENT.set(new DeliveryScope(event, childWithGaps, conflicts, sending, attempts));
         try {
             return code.call();
         } finally {
@@ -110,12 +105,6 @@ public final class DeliveryScope {
         DeliveryScope scope = CURRENT.get();
         Sending allowed = scope == null ? Sending.ALL : scope.sending.get();
         return allowed == Sending.ALL || (allowed == Sending.GAPS && fillsGap);
-    }
-
-    /** Returns whether the calling thread is applying replayed events. */
-    public static boolean isReplay() {
-        DeliveryScope scope = CURRENT.get();
-        return scope != null && scope.replay;
     }
 
     /** Returns the calling child, if its replays may include events that it never received. */

@@ -66,11 +66,11 @@ public final class RebuildProblems {
      * @param missed whether the new generation has missed records, or its store was emptied
      * @param discarded whether it has discarded an event that the serving generation has applied
      * @param parked whether it has parked such an event
-     * @param timers whether the serving generation has parked events that may set timers, and the new one has not
+     * @param effects whether the serving generation has parked events that may append or set timers, and the new one has not
      * @return the reason; empty if the rebuild may switch
      */
     public static Optional<String> switchBlocker(
-            Rebuilding rebuild, boolean missed, boolean discarded, boolean parked, boolean timers) {
+            Rebuilding rebuild, boolean missed, boolean discarded, boolean parked, boolean effects) {
         String start = "not switching: " + Attachment.copyOf(rebuild.child(), rebuild.generation());
         if (missed) {
             return Optional.of(start + " has lost events, because retention removed them or its store was emptied,"
@@ -82,10 +82,11 @@ public final class RebuildProblems {
         if (parked) {
             return Optional.of(start + " has parked events that the serving generation has applied");
         }
-        return timers
+        return effects
                 ? Optional.of(
-                        start + " has replayed events that " + rebuild.child() + " has parked, and a replay neither"
-                                + " schedules nor cancels timers: requeue or discard them, or force the switch if they set none")
+                        start + " has replayed events that " + rebuild.child()
+                                + " has parked, and a replay appends nothing, and neither"
+                                + " schedules nor cancels timers: requeue or discard them, or force the switch if they do none of that")
                 : Optional.empty();
     }
 }

@@ -148,6 +148,12 @@ public interface Timers<T> {
     /** Deletes a timer in the application's transaction, and returns whether it existed. */
     boolean cancel(T tx, Key key);
 
+    /**
+     * Returns whether the default tenant, or else any other, has a timer with a key. Locks nothing, and MUST NOT read all
+     * timers.
+     */
+    boolean exists(T tx, String name, boolean inDefaultTenant);
+
     /** Returns whether a handle has this store's type. That of a decorator may not. */
     boolean accepts(Object tx);
 

@@ -43,9 +43,7 @@ final class RebuildCommand implements Action {
                     + " emptied, and applies every event a second time.")
     boolean sideEffects;
 
-    @Option(
-            names = "--incomplete",
-            description = "Rebuild although part of the history was pruned, or parked events may set timers.")
+    @Option(names = "--incomplete", description = "Rebuild although part of the history was pruned.")
     boolean incomplete;
 
     @Option(names = "--force", description = "Rebuild although that deletes a search index of another database.")
@@ -234,6 +232,9 @@ final class RebuildCommand implements Action {
         lines.add("Rebuild of " + child + ": " + Text.label(rebuild.state()) + " after "
                 + Durations.format(rebuild.elapsed()) + ", " + Text.events(rebuild.applied()) + " applied, "
                 + Text.entities(rebuild.parked()) + " parked");
+        if (rebuild.ignoredAppends() > 0) {
+            lines.add("  appends ignored for replayed events: " + rebuild.ignoredAppends());
+        }
         rebuild.cause().ifPresent(cause -> lines.addAll(Text.labelled("  cause: ", cause)));
         if (isBlocked(session, rebuild)) {
             session.fanout().children().list().stream()
@@ -263,6 +264,8 @@ final class RebuildCommand implements Action {
                                 rebuild.applied(),
                                 "parked",
                                 rebuild.parked(),
+                                "ignoredAppends",
+                                rebuild.ignoredAppends(),
                                 "cause",
                                 rebuild.cause(),
                                 "elapsedMillis",

@@ -320,6 +320,7 @@ class CommandsTest {
         Run rebuilt = run("rebuild search --yes --json").exits(0);
 
         assertThat(rebuilt.json().path("state").asString()).isEqualTo("done");
+        assertThat(rebuilt.json().path("ignoredAppends").toString()).isEqualTo("0");
         assertThat(rebuilt.err()).contains("scanning the history of all streams for search");
         assertThat(app.resets).hasPositiveValue();
         assertThat(app.applied).extracting(Event::entity).containsExactly(A);

@@ -255,6 +255,7 @@ final class ChildPage {
                 .with("examined", rebuild.examined())
                 .with("total", total)
                 .with("applied", rebuild.applied())
+                .with("ignoredAppends", Optional.of(rebuild.ignoredAppends()).filter(count -> count > 0))
                 .with("remaining", rebuild.progress().remaining().filter(time -> !over && !time.isZero()))
                 .with("ended", rebuild.ended().map(Formats::time))
                 .with("cause", rebuild.cause());

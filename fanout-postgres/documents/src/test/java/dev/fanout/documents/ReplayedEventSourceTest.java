@@ -4,11 +4,16 @@ package dev.fanout.documents;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Append;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.Outcome;
+import dev.fanout.Projection;
 import dev.fanout.Rebuild;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -17,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class ReplayedEventSourceTest {
 
     @Test
-    void a_document_that_a_replayed_event_corrects_is_not_reported(TestDatabase database) throws Exception {
+    void a_replayed_event_appends_the_document_that_has_changed(TestDatabase database) throws Exception {
         Node.reset(database);
         Shop.create(database, 3);
         Documents definition = Shop.documents().events("prices", event -> {
@@ -45,8 +50,46 @@ class ReplayedEventSourceTest {
                     .map(Rebuild::state)
                     .contains(Rebuild.State.DONE);
             assertThat(database.column("select name from product")).contains("changed");
-            assertThat(node.fanout.status().problems())
-                    .noneMatch(problem -> problem.kind().equals("replay_appended"));
+            assertThat(node.fanout.history(EntityRef.of(definition.name(), "1")).events())
+                    .last()
+                    .satisfies(saved -> assertThat(saved.payload().json()).contains("changed"));
+        }
+    }
+
+    @Test
+    void a_handler_can_wait_for_documents_during_a_replay(TestDatabase database) throws Exception {
+        Node.reset(database);
+        Shop.create(database, 3);
+        AtomicReference<Node> self = new AtomicReference<>();
+        class Waiting implements Projection {
+            @Override
+            public Outcome apply(Event event) throws Exception {
+                self.get().applied();
+                return Outcome.applied();
+            }
+
+            @Override
+            public void reset() {}
+        }
+        try (Node node = new Node(
+                database.pool(8),
+                Shop.documents(),
+                builder -> builder.stream("prices", s -> s.entities("price"))
+                        .child("waiting", c -> c.of("prices").projection(new Waiting())))) {
+            self.set(node);
+            Append price = Append.to("price", "1").eventJson("price.set", "{}");
+            Duration timeout = Duration.ofMinutes(1);
+            node.fanout.awaitApplied(
+                    "waiting", node.fanout.inTransaction(tx -> node.fanout.append(tx, price)), timeout);
+
+            node.fanout.rebuilds().start("waiting");
+
+            Rebuild report = node.fanout
+                    .rebuilds()
+                    .await("waiting", timeout, progress -> {})
+                    .orElseThrow();
+            assertThat(report.applied()).isOne();
+            assertThat(report.ignoredAppends()).isZero();
         }
     }
 }

@@ -16,6 +16,7 @@ import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Cursors.Earlier;
 import dev.fanout.spi.Cursors.Gate;
 import dev.fanout.spi.Cursors.Parking;
+import dev.fanout.spi.History;
 import dev.fanout.spi.History.Beginning;
 import dev.fanout.spi.History.Order;
 import dev.fanout.spi.Layout.Attachment;
@@ -241,6 +242,12 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
                 .toList();
     }
 
+    private void countIgnored(Attachment attachment, int appends) throws Exception {
+        T tx = harness.begin();
+        store.appends().countIgnored(tx, attachment, appends);
+        harness.commit(tx);
+    }
+
     private void park(Lease lease, Attachment attachment, List<LogRecord> last) {
         store.cursors()
                 .advance(parking(
@@ -353,6 +360,39 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
                 .advance(
                         parking(lease, child, 3, records.stream().map(Aside::of).toList()));
         assertThat(parked(child)).extracting(Event::replayed).containsExactly(true, false, false);
+    }
+
+    @Test
+    void a_rebuild_in_place_finds_the_first_deliveries_that_were_parked_before_it() throws Exception {
+        publishThree();
+        List<LogRecord> records = read(assets(0));
+        park(
+                take("child/search/0"),
+                stored("search").attachment(),
+                List.of(records.get(0).asReplayed(), records.get(1), records.get(2)));
+
+        for (int rebuilds = 0; rebuilds < 2; rebuilds++) {
+            history.begin(IN_PLACE);
+            attachments.sweep(1_000);
+            assertThat(history.parkedBefore(running(), 0)).isEqualTo(Map.of(entityNo(), new History.Versions(2, 3)));
+            history.cancel("search");
+        }
+    }
+
+    @Test
+    void ignored_appends_count_for_the_rebuild_if_their_transaction_commits() throws Exception {
+        history.begin(BESIDE);
+        Attachment generation = stored("search@1").attachment();
+
+        countIgnored(generation, 2);
+        countIgnored(generation, 3);
+        Attachment serving = stored("search").attachment();
+        countIgnored(serving, 10);
+        T undone = harness.begin();
+        store.appends().countIgnored(undone, generation, 100);
+        harness.rollback(undone);
+
+        assertThat(latest().ignoredAppends()).isEqualTo(5);
     }
 
     @Test

@@ -55,6 +55,19 @@ abstract class TimerContract<T> extends StoreFixture<T> {
     }
 
     @Test
+    void a_key_is_found_in_the_default_tenant_or_in_the_others() throws Exception {
+        schedule("expire", "a", 1);
+
+        commit(tx -> {
+            assertThat(timers().exists(tx, "expire", true)).isTrue();
+            assertThat(timers().exists(tx, "expire", false)).isFalse();
+            assertThat(timers().exists(tx, "other", true)).isFalse();
+            timers().cancel(tx, key("expire"));
+            assertThat(timers().exists(tx, "expire", true)).isFalse();
+        });
+    }
+
+    @Test
     void an_entitys_timers_fire_in_due_order_across_batches() throws Exception {
         for (int second = 3; second > 0; second--) {
             schedule("t" + second, "a", second);

@@ -36,6 +36,16 @@ final class MemoryAppends implements Appends<MemoryTransaction>, OrderedBatches 
     }
 
     @Override
+    public void countIgnored(MemoryTransaction tx, Layout.Attachment attachment, int appends) {
+        nodeConnection.read(() -> {
+            tx.requireLive();
+            boolean isAttached = database.layout.layout().attachments().stream()
+                    .anyMatch(one -> one.no() == attachment.no() && one.epoch().equals(attachment.epoch()));
+            return isAttached && tx.problemWrites.add(() -> database.rebuilds.countIgnored(attachment.no(), appends));
+        });
+    }
+
+    @Override
     public <E> Optional<E> extension(Class<E> type) {
         return storeConfig.extensions().find(type);
     }

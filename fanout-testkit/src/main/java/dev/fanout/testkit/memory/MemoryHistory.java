@@ -267,7 +267,8 @@ final class MemoryHistory extends MemoryHistoryPolicies implements History {
                                 .or(() -> incompleteness(rebuild)),
                         rebuild.state() == State.DONE && MemoryOrderedHistory.isUnordered(database.rebuilds, rebuild)),
                 Duration.between(run.began(), run.ended().orElse(now())),
-                run.ended());
+                run.ended(),
+                database.rebuilds.ignoredAppends(rebuild));
     }
 
     private Optional<String> pendingFailure(Rebuilding rebuild) {
@@ -414,6 +415,26 @@ final class MemoryHistory extends MemoryHistoryPolicies implements History {
             database.leases.fence(lease);
             database.rebuilds.change(rebuild.child(), run -> run.withCause(Optional.of(Causes.storable(cause))));
             return true;
+        });
+    }
+
+    @Override
+    public Map<Long, Versions> parkedBefore(Rebuilding rebuild, int partition) {
+        return nodeConnection.read(() -> {
+            Set<Integer> predecessors = database.predecessors.of(rebuild.attachment(), partition);
+            Map<Long, Versions> parked = new HashMap<>();
+            database.parked.forEachFirstDelivery(predecessors, (entity, version) -> {
+                if (predecessors.stream()
+                        .allMatch(
+                                before -> database.cursors.gate(before, entity).orElse(0) < version)) {
+                    parked.merge(
+                            entity,
+                            new Versions(version, version),
+                            (known, one) ->
+                                    new Versions(Math.min(known.first(), version), Math.max(known.last(), version)));
+                }
+            });
+            return parked;
         });
     }
 

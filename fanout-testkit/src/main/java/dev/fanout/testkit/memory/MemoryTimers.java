@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Timers} in memory. A batch fires under the database's monitor, and has no byte limit. */
@@ -63,6 +64,17 @@ final class MemoryTimers implements Timers<MemoryTransaction> {
             boolean exists = isVisible(tx, key);
             tx.timers.put(key, Optional.empty());
             return exists;
+        });
+    }
+
+    @Override
+    public boolean exists(MemoryTransaction tx, String name, boolean inDefaultTenant) {
+        return nodeConnection.read(() -> {
+            tx.requireLive();
+            return Stream.concat(tx.timers.keySet().stream(), database.timers.keys())
+                    .anyMatch(key -> key.name().equals(name)
+                            && key.tenant().equals(EntityRef.DEFAULT_TENANT) == inDefaultTenant
+                            && isVisible(tx, key));
         });
     }
 

@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import java.util.function.IntPredicate;
 import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
@@ -243,6 +244,21 @@ final class ParkedTable {
                 }
             });
         }
+    }
+
+    /** Passes the entity and version of each first delivery that the attachments have parked, and are not asked to discard. */
+    void forEachFirstDelivery(Set<Integer> attachments, BiConsumer<Long, Long> action) {
+        entities.forEach((key, row) -> {
+            if (attachments.contains(key.attachment())) {
+                PendingRequest request = row.requestCount();
+                long discarded = request != null && request.action() == Wish.DISCARD ? request.upTo() : 0;
+                events(key).tailMap(discarded, false).forEach((version, event) -> {
+                    if (!event.replayed()) {
+                        action.accept(key.entity(), version);
+                    }
+                });
+            }
+        });
     }
 
     /** Returns whether a child has parked first deliveries, other than those that the given generation has parked too. */

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -77,6 +78,11 @@ final class PredecessorTable {
 
     private Map<Integer, Long> of(CursorKey cursorKey) {
         return untils.getOrDefault(cursorKey, Map.of());
+    }
+
+    /** Returns the numbers of an attachment's predecessors in a partition. */
+    Set<Integer> of(int attachment, int partition) {
+        return of(new CursorKey(attachment, partition)).keySet();
     }
 
     Earlier earlier(Attachment attachment, int partition, Collection<Long> entities) {

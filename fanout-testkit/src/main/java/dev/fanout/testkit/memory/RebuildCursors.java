@@ -61,7 +61,8 @@ record RebuildCursors(MemoryDatabase database) {
                         && database.layout
                                 .layout()
                                 .attachment(rebuild.child())
-                                .filter(database.timers::mayBeUsedBy)
+                                .filter(serving -> database.timers.mayBeUsedBy(serving)
+                                        || database.rebuilds.ignoredAppends(rebuild) > 0)
                                 .filter(serving -> database.parked.hasFirstDeliveries(serving, generation))
                                 .isPresent());
     }

@@ -39,6 +39,8 @@ final class RebuildTable {
     private final Map<Integer, Boolean> forced = new HashMap<>();
     /** The new generations that have discarded an event that the serving one has applied, by attachment number. */
     private final Map<Integer, Boolean> discarded = new HashMap<>();
+    /** The appends that were ignored for replayed events, by attachment number. */
+    private final Map<Integer, Long> ignoredAppends = new HashMap<>();
 
     private final UndoLog undoLog;
     private final Sequence numbers;
@@ -132,6 +134,14 @@ final class RebuildTable {
         return runs.values().stream()
                 .anyMatch(run ->
                         run.rebuild().attachment() == attachment && run.ended().isEmpty());
+    }
+
+    void countIgnored(int attachment, int appends) {
+        undoLog.put(ignoredAppends, attachment, ignoredAppends.getOrDefault(attachment, 0L) + appends);
+    }
+
+    long ignoredAppends(Rebuilding rebuild) {
+        return ignoredAppends.getOrDefault(rebuild.attachment(), 0L);
     }
 
     void force(Rebuilding rebuild) {

@@ -51,6 +51,10 @@ final class TimerTable {
         return Optional.ofNullable(rows.get(key));
     }
 
+    Stream<Timers.Key> keys() {
+        return rows.keySet().stream();
+    }
+
     /** Returns the timers in the order of their next attempts. */
     Stream<TimerRow> all() {
         return List.copyOf(rows.values()).stream().sorted(Comparator.comparing(TimerRow::fireAt));

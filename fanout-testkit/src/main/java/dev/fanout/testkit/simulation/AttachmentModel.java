@@ -109,6 +109,10 @@ final class AttachmentModel {
         final NavigableMap<Long, Long> acknowledged = new TreeMap<>();
         final Map<Long, Acknowledgement> calls = new HashMap<>();
         final NavigableMap<Long, Long> parked = new TreeMap<>();
+
+        /** The versions that were parked as first deliveries. */
+        final Set<Long> parkedAsNew = new TreeSet<>();
+
         final Set<Long> failed = new TreeSet<>();
         final Set<Long> discarded = new TreeSet<>();
         long discardUpTo;
@@ -307,6 +311,18 @@ final class AttachmentModel {
         return previous != null
                 && (previous.entityModel(entry.entityNo()).reportedLate >= entry.version()
                         || previous.mayHaveReceivedBeforeRebuild(entry));
+    }
+
+    /** Returns an event's entity in each predecessor that had the event parked as a first delivery. */
+    List<EntityModel> parkedBeforeRebuild(Entry entry) {
+        List<EntityModel> found = new ArrayList<>();
+        for (AttachmentModel previous = predecessor; previous != null; previous = previous.predecessor) {
+            EntityModel entityModel = previous.entityModel(entry.entityNo());
+            if (previous.isParked(entry) && entityModel.parkedAsNew.contains(entry.version())) {
+                found.add(entityModel);
+            }
+        }
+        return found;
     }
 
     boolean isParked(Entry entry) {

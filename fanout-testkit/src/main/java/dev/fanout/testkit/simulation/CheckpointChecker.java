@@ -78,6 +78,9 @@ final class CheckpointChecker {
         for (Aside parkedEvent : checkpoint.parking().parked()) {
             EntityModel entityModel = attached.entityModel(parkedEvent.entityNo());
             entityModel.partition = checkpoint.partition();
+            if (!parkedEvent.replayed() && !entityModel.parked.containsKey(parkedEvent.version())) {
+                entityModel.parkedAsNew.add(parkedEvent.version());
+            }
             entityModel.parked.merge(parkedEvent.version(), parkedEvent.position(), Math::min);
             entityModel.wasParked = true;
         }

@@ -66,16 +66,20 @@ final class DeliveryChecker {
 
     /**
      * Checks the replay flag, which keeps irreversible effects from repeating. The child has received the events before
-     * its rebuild's start, and later ones only if delivered ahead of its cursor. Every event is a replay for a
+     * its rebuild's start unless it had parked them, and later ones only if delivered ahead of its cursor. Every event is a replay for a
      * generation that is not serving yet. Deleted records come from the history.
      */
     private void checkReplayFlag(AttachmentModel target, PartitionModel partitionModel, Entry entry, boolean replayed) {
         boolean received = target.receivedBeforeRebuild(entry);
-        boolean isExact = target.attachment.generation() == 0
+        List<EntityModel> parked = target.parkedBeforeRebuild(entry);
+        // The model does not know whether a request to discard is still pending.
+        boolean mayBeDiscarded = parked.stream().anyMatch(one -> one.discardUpTo >= entry.version());
+        boolean isExact = !mayBeDiscarded
+                && target.attachment.generation() == 0
                 && target.child.stream().equals(target.child.root())
                 && !partitionModel.log.wasRemoved(entry.position());
         boolean wrong = isExact
-                ? replayed != (received || entry.position() < partitionModel.startPosition)
+                ? replayed != (received || (entry.position() < partitionModel.startPosition && parked.isEmpty()))
                 : received && !replayed;
         if (wrong) {
             violations.violated(

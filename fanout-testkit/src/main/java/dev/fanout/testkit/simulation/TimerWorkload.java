@@ -7,7 +7,6 @@ import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.DeliveryScope;
 import dev.fanout.spi.internal.Timers;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.WouldBlockException;
@@ -73,10 +72,6 @@ final class TimerWorkload implements FeatureWorkload {
     }
 
     private void transact(Node node) {
-        if (DeliveryScope.isReplay()) {
-            // All tasks share one thread, so a slow or stalled replay on the stack would suppress the write.
-            return;
-        }
         MemoryTransaction tx = context.database().beginWithoutWaiting();
         try {
             Runnable onCommit = write(node.fanout(), tx);

@@ -95,6 +95,11 @@ record UnreliableHistory(History history, Connection connection, Runnable change
     }
 
     @Override
+    public Map<Long, Versions> parkedBefore(Rebuilding rebuild, int partition) {
+        return connection.read(() -> history.parkedBefore(rebuild, partition));
+    }
+
+    @Override
     public Place place(Rebuilding rebuild, int partition) {
         return connection.read(() -> history.place(rebuild, partition));
     }

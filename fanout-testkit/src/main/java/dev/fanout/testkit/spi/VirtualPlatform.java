@@ -2,6 +2,7 @@
 package dev.fanout.testkit.spi;
 
 import dev.fanout.spi.Platform;
+import dev.fanout.spi.internal.HandlerCall;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -124,7 +125,14 @@ public final class VirtualPlatform implements Platform {
         if (shutDown) {
             throw new RejectedExecutionException("this process has been shut down");
         }
-        return timeline.add(this, delay, task);
+        // All tasks share one thread, so another task's slow handler may be on the stack.
+        return timeline.add(
+                this,
+                delay,
+                () -> HandlerCall.outside(() -> {
+                    task.run();
+                    return true;
+                }));
     }
 
     /** Advances time until the future completes or the timeout expires. */

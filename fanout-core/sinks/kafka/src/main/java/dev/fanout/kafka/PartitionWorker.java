@@ -14,6 +14,7 @@ import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.spi.internal.BatchMethod;
 import dev.fanout.spi.internal.CallThread;
 import dev.fanout.spi.internal.DeliveryScope;
+import dev.fanout.spi.internal.HandlerCall;
 import dev.fanout.spi.internal.ReadTrackingList;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -435,13 +436,12 @@ final class PartitionWorker {
             entries.subList(0, passed.size()).forEach(entry -> entry.calls++);
             ReadTrackingList tracked = new ReadTrackingList(passed);
             outcomes = DeliveryScope.call(
-                    false,
                     Optional::empty,
                     null,
                     (event, stored) -> {},
                     () -> DeliveryScope.Sending.ALL,
                     event -> entries.get(Math.max(0, passed.indexOf(event))).calls,
-                    () -> projection.apply(tracked));
+                    () -> HandlerCall.run(passed, () -> projection.apply(tracked)));
             if (outcomes != null && CallThread.hasNoticed() && !tracked.reportsInterrupt(outcomes)) {
                 throw new InterruptedException("the projection acknowledged events after the interrupt");
             }

@@ -17,7 +17,7 @@ import java.util.List;
  * }
  * </pre>
  *
- * <p>The list includes the appends of the starter's {@link EventAppender}. It omits what Spring has rolled back, and the
+ * <p>The list includes the appends of the starter's {@link EventAppender}. It omits what Spring has rolled back or a replay has ignored, and the
  * appends of other threads, of a test double and of {@code Fanout.append}. Not thread-safe.
  *
  * @since 0.12.0

@@ -4,6 +4,8 @@ package dev.fanout.spring.boot;
 import dev.fanout.Append;
 import dev.fanout.Appended;
 import dev.fanout.EntityRef;
+import dev.fanout.spi.internal.HandlerCall;
+import dev.fanout.spi.internal.TimerTenant;
 import dev.fanout.spring.boot.internal.append.EventMapping;
 import java.time.Instant;
 import java.util.List;
@@ -14,6 +16,9 @@ import java.util.List;
  * <p>In a JPA transaction the appender first flushes the persistence context, unless its flush mode is {@code COMMIT}. Change
  * your rows first and append afterwards: all transactions then lock a row before its fanout entity, and these two locks
  * cannot deadlock.
+ *
+ * <p>While a handler applies a {@linkplain dev.fanout.Event#replayed() replayed} event, its timer calls, its published events and
+ * its appends without an idempotency key are {@linkplain Appended#ignored() ignored}.
  *
  * <p>The transaction's timeout applies. Failures are Spring's {@code DataAccessException}s:
  *
@@ -96,13 +101,15 @@ public interface EventAppender {
     }
 
     /**
-     * Cancels a timer of the default tenant.
+     * Cancels a timer of the delivered event's tenant in a handler, consumer or subscriber, and elsewhere one of the default
+     * tenant. See {@link dev.fanout.Fanout#cancel(Object, String)}.
      *
      * @param key the timer's key
      * @return whether the timer was still waiting
+     * @throws org.springframework.dao.InvalidDataAccessApiUsageException if you must name the tenant
      */
     default boolean cancel(String key) {
-        return cancel(EntityRef.DEFAULT_TENANT, key);
+        return cancel(HandlerCall.isReplay() ? EntityRef.DEFAULT_TENANT : TimerTenant.of(key), key);
     }
 
     /**

@@ -7,6 +7,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import dev.fanout.Payload;
 import dev.fanout.jdbc.internal.ThreadTransaction;
+import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.SelfDeadlockGuard;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
@@ -72,6 +73,19 @@ public final class PostgresAppends implements Appends<Connection>, OrderedBatche
             throw failure(tx, batch, e);
         } finally {
             ended.run();
+        }
+    }
+
+    @Override
+    public void countIgnored(Connection tx, Layout.Attachment attachment, int appends) {
+        try {
+            requireWritable(tx);
+            try (NamedStatement call = storeContext.prepare(tx, "append/count-ignored-appends")) {
+                call.set("appends", appends).set("attachment", attachment.no()).set("epoch", attachment.epoch());
+                call.execute();
+            }
+        } catch (SQLException e) {
+            throw failure(tx, "counting the ignored appends of " + attachment.child(), e);
         }
     }
 

@@ -84,6 +84,16 @@ public final class PostgresTimers implements Timers<Connection> {
     }
 
     @Override
+    public boolean exists(Connection tx, String name, boolean inDefaultTenant) {
+        try (NamedStatement call = prepareInApplication(tx, "append/has-timer")) {
+            call.add(name).add(inDefaultTenant);
+            return call.results().all(row -> row.getBoolean(1)).get(0);
+        } catch (SQLException e) {
+            throw appends.failure(tx, "looking for a timer", e);
+        }
+    }
+
+    @Override
     public boolean accepts(Object tx) {
         return tx instanceof Connection;
     }

@@ -117,7 +117,8 @@ public final class PostgresHistoryAndRebuilds extends PostgresHistoryPolicies im
                 row.getLong(6),
                 OrderedHistory.cause(Optional.ofNullable(row.getString(7)), row.getBoolean(10)),
                 Duration.of(row.getLong(8), ChronoUnit.MICROS),
-                Optional.ofNullable(row.getObject(9, Long.class)).map(EventRowMapper::instant));
+                Optional.ofNullable(row.getObject(9, Long.class)).map(EventRowMapper::instant),
+                row.getLong(11));
     }
 
     @Override
@@ -197,6 +198,23 @@ public final class PostgresHistoryAndRebuilds extends PostgresHistoryPolicies im
                         .add(lease.token());
                 return call.execute();
             }
+        });
+    }
+
+    @Override
+    public Map<Long, Versions> parkedBefore(Rebuilding rebuild, int partition) {
+        return connectionRunner.autocommit("reading the events that were parked before a rebuild", connection -> {
+            Map<Long, Versions> parked = new HashMap<>();
+            try (NamedStatement call =
+                    statements.prepare(connection, "jdbc/plan-by-index", "rebuild/read-parked-before")) {
+                call.set("attachment", rebuild.attachment()).set("partition", partition);
+                try (ResultSet row = call.results().skip(1).rows()) {
+                    while (row.next()) {
+                        parked.put(row.getLong(1), new Versions(row.getLong(2), row.getLong(3)));
+                    }
+                }
+            }
+            return parked;
         });
     }
 

@@ -1,7 +1,8 @@
--- Reads whether a new generation lacks events that the serving one has applied, or would drop its parked timer calls.
+-- Reads whether a new generation lacks events that the serving one has applied, or would drop the appends or timer calls of its
+-- parked events. Those are possible once this rebuild has ignored an append, or under the conditions of has-parked-timer-calls.sql.
 -- Parameters: 1 rebuild
 -- Reads: rebuild, attachment; parked_entity of the new generation, with two probes of gate_pkey each; parked_event and
---   event_discard of both
+--   event_discard of both; ignored_append by a range of the primary key
 -- Locks: nothing
 -- Returns whether it has missed records, discarded such an event, parked one, or replayed such calls; no row if the switch is forced.
 select n.missed,
@@ -21,8 +22,12 @@ select n.missed,
                       > coalesce((select g.version from ${schema}.gate g where g.attachment = r.attachment and g.entity_no = b.entity_no
                                    order by g.version desc limit 1), 0)
                offset 0),
-       not r.effects and exists (
-${include:parked-timer-calls}
+       not r.effects
+       and (a.kind <> 'SELF_GATED' and pg_catalog.pg_relation_size('${schema}.timer') > 0
+            or exists (select from ${schema}.ignored_append i where i.rebuild = r.no))
+       and exists (
+       select from ${schema}.parked_event p
+        where p.attachment = a.no and not p.replayed
           and not exists (select from ${schema}.parked_event o
                            where o.attachment = n.no and o.entity_no = p.entity_no and o.version = p.version offset 0)
        offset 0)

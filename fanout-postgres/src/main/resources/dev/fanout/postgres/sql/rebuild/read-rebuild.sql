@@ -1,8 +1,9 @@
 -- Reads the progress or outcome of a child's latest rebuild. While it fills, an event that still fails supplies the cause.
 -- Parameters: 1 child · 2 rebuild number, or 0 for any
--- Reads: rebuild, attachment, problem; rebuild_place, failure and gate, a few rows for each partition; parked_entity of its attachment
+-- Reads: rebuild, attachment, problem; rebuild_place, failure and gate, a few rows for each partition; parked_entity of its attachment;
+--   ignored_append, a row for each session
 -- Locks: nothing
--- Index: rebuild_child_key, rebuild_place_pkey, parked_entity_pkey, failure_pkey, gate_pkey
+-- Index: rebuild_child_key, rebuild_place_pkey, parked_entity_pkey, failure_pkey, gate_pkey, ignored_append_pkey
 select r.form, r.state, coalesce(p.examined, 0), r.events, coalesce(p.applied, 0), b.parked,
        coalesce(case when r.state = 'FILLING' then r.cause || '; first failure: ' || b.cause end, r.cause,
                 (select f.cause from ${schema}.failure f
@@ -17,7 +18,8 @@ select r.form, r.state, coalesce(p.examined, 0), r.events, coalesce(p.applied, 0
                   where a.no = r.attachment and r.state = 'DONE')),
        (extract(epoch from coalesce(r.ended_at, pg_catalog.clock_timestamp()) - r.began_at) * 1000000)::bigint,
        (extract(epoch from r.ended_at) * 1000000)::bigint,
-       r.state = 'DONE' and ${include:is-unordered}
+       r.state = 'DONE' and ${include:is-unordered},
+       (select coalesce(sum(i.appends), 0)::bigint from ${schema}.ignored_append i where i.rebuild = r.no)
   from ${schema}.rebuild r
  cross join lateral (select sum(h.examined)::bigint as examined, sum(h.applied)::bigint as applied
                        from (select distinct on (l.partition) l.examined, l.applied from ${schema}.rebuild_place l

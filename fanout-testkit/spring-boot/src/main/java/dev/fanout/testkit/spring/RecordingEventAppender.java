@@ -9,6 +9,7 @@ import dev.fanout.CodecException;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Payload;
+import dev.fanout.spi.internal.TimerTenant;
 import dev.fanout.spi.internal.Timers;
 import dev.fanout.spring.boot.EventAppender;
 import java.time.Instant;
@@ -107,6 +108,20 @@ public final class RecordingEventAppender implements EventAppender {
         requireEvent(append);
         append.events().forEach(event -> encode(event.payload(), "payload of " + event.type()));
         replace(timer, dueAt);
+    }
+
+    @Override
+    public synchronized boolean cancel(String key) {
+        try {
+            return TimerTenant.cancel(
+                    key,
+                    tenant -> cancel(tenant, key),
+                    inDefaultTenant -> timers.keySet().stream()
+                            .anyMatch(timer -> timer.name().equals(key)
+                                    && timer.tenant().equals(EntityRef.DEFAULT_TENANT) == inDefaultTenant));
+        } catch (AppendRefusedException refusal) {
+            throw new InvalidDataAccessApiUsageException(String.valueOf(refusal.getMessage()), refusal);
+        }
     }
 
     @Override

@@ -109,6 +109,11 @@ class AppendRulesTest {
         }
 
         @Override
+        public void countIgnored(T tx, Layout.Attachment attachment, int appends) {
+            store.appends().countIgnored(tx, attachment, appends);
+        }
+
+        @Override
         public Optional<Entity> find(T tx, EntityRef entity) {
             return store.appends().find(tx, entity);
         }

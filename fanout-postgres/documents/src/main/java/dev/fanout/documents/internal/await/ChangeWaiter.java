@@ -20,6 +20,7 @@ import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.runtime.RefreshQueue;
 import dev.fanout.documents.internal.runtime.TriggerWidening;
 import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.spi.internal.HandlerCall;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -269,7 +270,8 @@ public final class ChangeWaiter {
         Append barrier = Append.to(new EntityRef("fanout.documents", "fanout.changes", id))
                 .eventJson(ChangeResolver.BARRIER, "[]")
                 .publish(context.definition().changesStream());
-        Appended appended = context.call(tx -> fanout.append(tx, barrier));
+        // A handler may wait during a replay, which must not ignore the barrier.
+        Appended appended = HandlerCall.outside(() -> context.call(tx -> fanout.append(tx, barrier)));
         return fanout.awaitApplied(context.definition().resolverChild(), appended, left()) == Applied.APPLIED;
     }
 

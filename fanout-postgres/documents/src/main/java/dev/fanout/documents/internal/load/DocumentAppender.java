@@ -5,6 +5,7 @@ import dev.fanout.Append;
 import dev.fanout.Codec;
 import dev.fanout.EntityRef;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
+import dev.fanout.spi.internal.HandlerCall;
 import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -69,7 +70,8 @@ final class DocumentAppender {
 
     void flush() {
         if (!appends.isEmpty()) {
-            context.fanout().append(tx, List.copyOf(appends));
+            // These documents have changed, also if a replayed event has caused their load.
+            HandlerCall.outside(() -> context.fanout().append(tx, List.copyOf(appends)));
             appends.clear();
             characters = 0;
         }

@@ -40,7 +40,7 @@ final class PostgresHost implements Host<Connection> {
             delete from fanout.predecessor; delete from fanout.compacted; delete from fanout.history_scan; delete from fanout.kept_event;
             delete from fanout.rate_limit; delete from fanout.rate_schedule;
             delete from fanout.erasure; delete from fanout.erasure_counter; delete from fanout.erased_type;
-            delete from fanout.expired_type; delete from fanout.pruned_type; delete from fanout.queue_receipt; delete from fanout.child_filter;
+            delete from fanout.expired_type; delete from fanout.pruned_type; delete from fanout.ignored_append; delete from fanout.queue_receipt; delete from fanout.child_filter;
             delete from fanout.event; delete from fanout.entity; delete from fanout.attachment; delete from fanout.stream;
             delete from fanout.node; delete from fanout.lease; delete from public.host; delete from fanout.incarnation where no > 0;
             delete from fanout.problem;

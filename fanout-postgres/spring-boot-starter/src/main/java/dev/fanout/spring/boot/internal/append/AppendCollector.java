@@ -48,7 +48,9 @@ public final class AppendCollector {
     static void committed(List<Appended> appends) {
         List<AppendCollector> open = OPEN.get();
         if (open != null) {
-            open.forEach(collector -> collector.committed.addAll(appends));
+            List<Appended> written =
+                    appends.stream().filter(one -> !one.ignored()).toList();
+            open.forEach(collector -> collector.committed.addAll(written));
         }
     }
 
