@@ -22,7 +22,6 @@ import dev.fanout.internal.upcast.Upcasters;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.internal.CallThread;
-import dev.fanout.spi.internal.DeliveryScope;
 import java.net.SocketTimeoutException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -93,23 +92,6 @@ class ProjectionInvokerTest {
 
         assertThat(deliveryResult.acknowledged()).isEqualTo(4);
         assertThat(hanging).isEmpty();
-    }
-
-    @Test
-    void replayed_and_new_events_of_one_batch_get_separate_calls() {
-        List<Event> mixed = new ArrayList<>(events());
-        mixed.set(0, mixed.get(0).asReplayed());
-        mixed.set(3, mixed.get(3).asReplayed());
-        List<String> calls = new ArrayList<>();
-
-        DeliveryResult deliveryResult = call(mixed, events -> {
-            calls.add(events.size() + (DeliveryScope.isReplay() ? " replayed" : " new"));
-            return events.stream().map(event -> Outcome.applied()).toList();
-        });
-
-        assertThat(calls).containsExactly("1 replayed", "2 new", "1 replayed");
-        assertThat(deliveryResult.acknowledged()).isEqualTo(4);
-        assertThat(DeliveryScope.isReplay()).isFalse();
     }
 
     @Test

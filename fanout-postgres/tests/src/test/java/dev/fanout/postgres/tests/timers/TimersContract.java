@@ -19,7 +19,6 @@ import dev.fanout.Generations;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Rebuilds;
-import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.Upcaster;
@@ -449,13 +448,9 @@ abstract class TimersContract<T> {
     }
 
     @Test
-    void a_rebuild_in_place_is_refused_until_parked_events_have_set_their_timers() throws Exception {
+    void a_rebuild_in_place_sets_the_timers_of_parked_events() throws Exception {
         Fanout<T> fanout = withParkedDeadline();
 
-        assertThatThrownBy(() -> fanout.rebuilds().start("deadlines"))
-                .isInstanceOf(StartRefusedException.class)
-                .hasMessageContainingAll("parked events", "timers", "requeue", "INCOMPLETE");
-        requeueDeadline(fanout);
         fanout.rebuilds().start("deadlines");
 
         assertRebuiltWithTimer(fanout);
@@ -472,18 +467,6 @@ abstract class TimersContract<T> {
         requeueDeadline(fanout);
 
         assertRebuiltWithTimer(fanout);
-    }
-
-    @Test
-    void the_option_incomplete_rebuilds_despite_parked_events() throws Exception {
-        Fanout<T> fanout = withParkedDeadline();
-
-        fanout.rebuilds().start("deadlines", Rebuilds.Option.INCOMPLETE);
-
-        assertThat(fanout.rebuilds().await("deadlines", Engines.PATIENCE, progress -> {}))
-                .isPresent();
-        assertThat(fanout.children().parked("deadlines")).isEmpty();
-        assertThat(cancel(fanout, "expire")).isFalse();
     }
 
     /** Starts a child whose first delivery schedules a timer and then parks, which rolls the timer back. */
