@@ -314,7 +314,7 @@ class ConsoleTest {
     }
 
     @Test
-    void starts_follows_and_cancels_a_rebuild() throws Exception {
+    void starts_follows_and_cancels_a_rebuild(TestDatabase database) throws Exception {
         append(Append.to("rebuilt", "1").eventJson("created", "{}"));
         RESET_FAILS.set(true);
         assertThat(writer.follow(confirm("rebuilt", "/rebuild"))).contains("Started the rebuild", "<progress");
@@ -334,6 +334,10 @@ class ConsoleTest {
         }
         assertThat(log.toString(UTF_8)).contains("FORCE]");
         await().until(() -> reader.page("/child?name=rebuilt").contains(">Done<"));
+        assertThat(reader.page("/child?name=rebuilt")).doesNotContain("appends ignored");
+        database.execute(
+                "insert into fanout.ignored_append select no, 1, 20 from fanout.rebuild where child = 'rebuilt'");
+        assertThat(reader.page("/child?name=rebuilt")).contains("appends ignored: 20");
     }
 
     @Test

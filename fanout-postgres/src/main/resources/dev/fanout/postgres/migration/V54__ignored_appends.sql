@@ -11,6 +11,9 @@ create table ${schema}.ignored_append (
     primary key (rebuild, backend)
 );
 
+-- This warning never expired, and a kind that the nodes do not know would count against the status.
+delete from ${schema}.problem where kind = 'replay_appended';
+
 -- Appends that schedule a timer wait while the index is built, so only a small table gets it here.
 do $$
 begin

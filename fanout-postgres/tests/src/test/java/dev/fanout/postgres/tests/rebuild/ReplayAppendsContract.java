@@ -303,7 +303,8 @@ abstract class ReplayAppendsContract<T> {
 
     List<String> drainedPayouts() {
         // The second wait covers what the billing appended during the first one's last query.
-        await(() -> fanout.status().isDrained() && fanout.status().isDrained());
+        await(() -> fanout.status().isDrained());
+        await(() -> fanout.status().isDrained());
         return List.copyOf(payouts);
     }
 
