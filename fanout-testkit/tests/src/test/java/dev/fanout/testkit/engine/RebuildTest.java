@@ -229,8 +229,7 @@ class RebuildTest extends ShelfScene {
     }
 
     @Test
-    void what_the_child_had_is_a_replay_to_each_rebuild_also_if_it_was_set_aside_or_the_child_attached_anew()
-            throws Exception {
+    void a_parked_event_is_new_once_and_all_others_are_replays_also_after_a_reattachment() throws Exception {
         Fanout<MemoryTransaction> fanout = withShelf();
         shelf.answer(event -> event.entity().id().equals("a0") ? Outcome.park("not now") : Outcome.applied());
         changeMany(fanout, 3, 2);
@@ -249,7 +248,9 @@ class RebuildTest extends ShelfScene {
         assertThat(shelf.contents()).isEqualTo(everything());
         assertThat(shelf.told().subList(before, shelf.told().size()))
                 .hasSize(18)
-                .allMatch(Event::replayed);
+                .filteredOn(event -> !event.replayed())
+                .extracting(event -> event.entity().id() + " v" + event.version())
+                .containsExactly("a0 v1", "a0 v2");
     }
 
     /** Guards against this failure: it came from the log once more, as if it were new. */

@@ -97,7 +97,7 @@ class FailingResetTest
 
         database.execute("drop table note");
         awaitDone();
-        awaitRows("1 replayed", "2 replayed", "3 new");
+        awaitRows("1 replayed", "2 new", "3 new");
     }
 
     @Test

@@ -366,7 +366,8 @@ abstract class TimersContract<T> {
         fanout.eraseTenant("acme");
 
         for (String key : List.of("a", "b")) {
-            assertThat(cancel(fanout, key) || cancel(fanout, "acme", key)).isFalse();
+            assertThat(cancel(fanout, EntityRef.DEFAULT_TENANT, key) || cancel(fanout, "acme", key))
+                    .isFalse();
             assertThat(cancel(fanout, "other", key)).isTrue();
         }
     }
