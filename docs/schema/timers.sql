@@ -25,6 +25,7 @@ create table fanout.timer (
 ) with (autovacuum_vacuum_scale_factor=0.02, autovacuum_vacuum_cost_delay=0, vacuum_truncate=off);
 CREATE INDEX timer_entity ON fanout.timer USING btree (entity_id, entity_type);
 CREATE INDEX timer_fire_at ON fanout.timer USING btree (fire_at);
+CREATE INDEX timer_key ON fanout.timer USING btree (key) WHERE tenant <> 'default'::text;
 CREATE INDEX timer_refused ON fanout.timer USING btree (due_at) WHERE cause IS NOT NULL;
 
 -- view timers (V26)

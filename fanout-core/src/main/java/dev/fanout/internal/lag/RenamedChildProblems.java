@@ -23,7 +23,6 @@ public final class RenamedChildProblems {
             ProblemKind.ITEMS_SKIPPED,
             ProblemKind.ORDER_BROKEN,
             ProblemKind.REBUILD_INCOMPLETE,
-            ProblemKind.REPLAY_APPENDED,
             ProblemKind.TIMER_SKIPPED);
 
     private RenamedChildProblems() {}

@@ -176,12 +176,6 @@ public enum ProblemKind {
             Remedy: If events were pruned, [import your current rows](../recipes/add-a-read-model.md#if-the-history-is-pruned), and then
             run `fanout resolve rebuild_incomplete CHILD`. Otherwise [include any such streams](../recipes/add-a-read-model.md), and
             rebuild. If no release needs the events, only resolve it."""),
-    REPLAY_APPENDED(Rule.ADVICE, """
-            A child appended or published an event for a [replayed](rebuild.md#side-effects) one. Other children
-            receive it as new, and may repeat emails or payments. The warning does not expire.
-            Remedy: Skip the append when `event.replayed()` is true, or give it an idempotency key, which protects
-            only events that were first appended with it. Check the receivers for duplicates, then run `fanout resolve
-            replay_appended CHILD`."""),
     SWITCH_BLOCKED(Rule.RUNTIME_WARNING, """
             The old generation keeps serving, because a blue/green switch would lose events or their effects.
             Remedy: [Requeue, cancel or force the switch](rebuild.md#when-the-switch-is-blocked)."""),
@@ -231,7 +225,7 @@ public enum ProblemKind {
             Remedy: Cancel an entity's timers when you delete it. Then run `fanout resolve`."""),
     TIMER_SKIPPED(Rule.RUNTIME_WARNING, """
             A rebuild ignored a `schedule` or `cancel` of a child that may have missed events: it started late,
-            needed a rebuild, had parked or discarded events, or had a narrower filter. The subject is the child,
+            needed a rebuild, had discarded events, was switched with parked ones, or had a narrower filter. The subject is the child,
             and the warning does not expire.
             Remedy: Schedule and cancel the timers from your own data, then call `fanout.resolve(kind, subject)`.
             Or rebuild with [`SIDE_EFFECTS`](rebuild.md#side-effects), which also repeats emails and sets fired or

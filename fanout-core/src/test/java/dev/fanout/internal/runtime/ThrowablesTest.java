@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import dev.fanout.Codec;
 import dev.fanout.CodecException;
 import dev.fanout.internal.json.Jackson2Codec;
 import dev.fanout.internal.json.Jackson3Codec;
@@ -129,7 +130,7 @@ class ThrowablesTest {
     void cyclic_objects_and_huge_values_give_short_messages() {
         Map<String, Object> cycle = new HashMap<>();
         cycle.put("self", new ArrayList<>(List.of(cycle)));
-        Stream<Throwable> failures = Stream.of(new Jackson2Codec(), new Jackson3Codec())
+        Stream<Throwable> failures = Stream.<Codec>of(new Jackson2Codec(), new Jackson3Codec())
                 .flatMap(codec -> Stream.of(
                         catchThrowable(() -> codec.encode(cycle)),
                         catchThrowable(() -> codec.check("[".repeat(100_000))),

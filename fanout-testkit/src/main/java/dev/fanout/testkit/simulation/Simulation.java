@@ -163,6 +163,7 @@ public final class Simulation {
         JoinPhase.runIfSelected(options, context);
         InclusionPhase.runIfSelected(options, context);
         WideningPhase.runIfSelected(options, context);
+        ReplayPhase.runIfSelected(options, context);
         SlowHandlerPhase.runIfSelected(options.seed(), context, context.trace());
     }
 

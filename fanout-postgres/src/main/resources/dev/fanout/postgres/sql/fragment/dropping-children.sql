@@ -9,7 +9,8 @@ backfilled (no, stream) as (
        and (select r.attachment = a.no and r.ended_at is null and r.state <> 'DROPPING' from ${schema}.rebuild r
              where r.child = pg_catalog.split_part(a.child, '@', 1))
     union
-    select p.no, p.stream from backfilled b join ${schema}.attachment p on p.target = b.stream
+    select p.no, p.stream from backfilled b
+     cross join lateral (select a.no, a.stream from ${schema}.attachment a where a.target = b.stream offset 0) p
 ), dropping as (
     select a.no from ${schema}.attachment a
      where a.drop_behind and a.detached_at is null and a.no not in (select b.no from backfilled b)

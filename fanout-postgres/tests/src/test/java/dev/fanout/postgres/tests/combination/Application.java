@@ -26,6 +26,7 @@ import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import javax.sql.DataSource;
 
@@ -74,6 +75,8 @@ final class Application implements AutoCloseable {
     final Catalog catalog = new Catalog();
 
     final Joins joins = new Joins();
+
+    final Receipts receipts = new Receipts();
 
     final HistoryPolicy history;
 
@@ -225,7 +228,10 @@ final class Application implements AutoCloseable {
         }
         joins.declare(builder, dataSource, partitions, release, lists);
         DocumentStream documents = catalog.declare(builder);
+        AtomicReference<Fanout<Connection>> built = new AtomicReference<>();
+        receipts.declare(builder, built::get);
         Fanout<Connection> node = builder.build();
+        built.set(node);
         nodes.add(node);
         documents.open(node);
         instances

@@ -128,6 +128,9 @@ final class Scenario implements AutoCloseable {
             trace.add(operation + " " + perform(operation));
             performOnJoins(operation);
             performOnLists(operation);
+            if (operation == Operation.REBUILD_IN_PLACE) {
+                trace.add(operation + " " + rebuild(Receipts.CHILD, Rebuilds.Option.INCOMPLETE));
+            }
             assertNoFalseAlarm();
             application.dropBehind.assertOthersLostNothing(fanout());
         }
@@ -144,6 +147,7 @@ final class Scenario implements AutoCloseable {
         }
         application.catalog.assertCopied(database);
         application.lists.assertWellFormed();
+        application.receipts.assertIssuedOnce(database);
         trace.add("auditing");
         long pass = fanout().audits().run(Application.AUDITED);
         await("audit")
