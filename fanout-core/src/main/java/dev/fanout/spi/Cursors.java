@@ -230,6 +230,7 @@ public interface Cursors<T> {
      *     stays pending
      * @param retryable whether a retry schedule may requeue the entity
      * @param automatic whether the failure is transient, and the child retries it without a declared schedule
+     * @param rejectedBy the fingerprint of the filter that has rejected an event which another release accepts; null for a failure
      */
     record Blocked(
             long entityNo,
@@ -238,7 +239,30 @@ public interface Cursors<T> {
             int attempts,
             int answered,
             boolean retryable,
-            boolean automatic) {
+            boolean automatic,
+            @Nullable String rejectedBy) {
+
+        /**
+         * Creates a failure.
+         *
+         * @param entityNo the entity number
+         * @param version the version of the failed event
+         * @param cause the error message
+         * @param attempts the number of attempts to add to the entity's count
+         * @param answered the request that this completes; 0 for none
+         * @param retryable whether a retry schedule may requeue the entity
+         * @param automatic whether the child retries the failure without a declared schedule
+         */
+        public Blocked(
+                long entityNo,
+                long version,
+                String cause,
+                int attempts,
+                int answered,
+                boolean retryable,
+                boolean automatic) {
+            this(entityNo, version, cause, attempts, answered, retryable, automatic, null);
+        }
 
         /**
          * Creates a failure that only a declared retry schedule can requeue.

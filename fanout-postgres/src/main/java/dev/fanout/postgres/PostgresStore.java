@@ -46,6 +46,7 @@ import dev.fanout.postgres.internal.schema.DdlScript;
 import dev.fanout.postgres.internal.schema.EmptiedSchema;
 import dev.fanout.postgres.internal.schema.StoreOpener;
 import dev.fanout.postgres.internal.topology.PostgresAttachments;
+import dev.fanout.postgres.internal.topology.PostgresFilterHistories;
 import dev.fanout.postgres.internal.topology.PostgresPromotions;
 import dev.fanout.spi.Appends;
 import dev.fanout.spi.Attachments;
@@ -225,7 +226,7 @@ public final class PostgresStore implements Store<Connection> {
         extensions.register(EmptiedSchemas.class, new EmptiedSchema(storeContext));
         extensions.register(ErasureEvidence.class, erasures);
         extensions.register(FailureFacts.class, new PostgresFailureFacts(storeContext));
-        extensions.register(FilterHistories.class, attachments);
+        extensions.register(FilterHistories.class, new PostgresFilterHistories(storeContext));
         extensions.register(CrashNotes.class, new PostgresCrashNotes(storeContext));
         extensions.register(EventDiscards.class, new PostgresEventDiscards(storeContext));
         extensions.register(GateCommits.class, GateCommits.SUPPORTED);

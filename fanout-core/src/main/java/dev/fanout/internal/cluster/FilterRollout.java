@@ -4,11 +4,14 @@ package dev.fanout.internal.cluster;
 import dev.fanout.ChildSpec;
 import dev.fanout.Event;
 import dev.fanout.Settings;
+import dev.fanout.Status.Problem;
+import dev.fanout.internal.runtime.AwaitedEventException;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.topology.Announcements;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.DeclaredFilter;
 import dev.fanout.internal.topology.RejectionGuard;
+import dev.fanout.spi.Claims.Claim;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.Leases.Survey;
@@ -17,6 +20,7 @@ import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.AttachmentKeys.Notes;
 import dev.fanout.spi.internal.FilterHistories;
 import dev.fanout.spi.internal.FilterHistories.FilterHistory;
+import dev.fanout.spi.internal.FilterHistories.Rejections;
 import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.HashSet;
@@ -36,10 +40,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>A live node has that filter and takes precedence. This node leaves the child to it for as long as it lives.
- *   <li>The filter is newer or was declared last, and no node has it. The partition waits for one lease, which covers a process that
- *       is starting. If the filter has never run, as when appending processes are deployed first, it waits for {@code undecidedFor}.
- *   <li>Otherwise the handler was removed, or its release was rolled back. The cursor passes the event, and leaves a note. A node
- *       that later wants the event finds the note, and marks the child as needing a rebuild.
+ *   <li>The filter was declared last, and no node has it. The partition waits for one lease, which covers a process that is starting.
+ *       If the filter has never run, as when appending processes are deployed first, it waits for {@code undecidedFor}.
+ *   <li>That wait is over, or the filter is {@linkplain FilterHistories awaited}: its release was rolled back. The cursor parks the
+ *       event. A node with any other filter requeues it, and so does {@link #resolve}.
+ *   <li>Otherwise the handler was removed. The cursor passes the event, and leaves a note. A node that later wants the event finds the
+ *       note, and marks the child as needing a rebuild.
  * </ol>
  *
  * <p>A filter takes precedence over one that it covers. If neither covers the other, the newer one does.
@@ -50,6 +56,7 @@ public final class FilterRollout {
     private static final SanitizingLogger LOG = SanitizingLogger.of(FilterRollout.class);
 
     private static final int MAX_NOTES = 256;
+    private static final int PAGE = 5_000;
 
     private final Store<?> store;
     private final @Nullable FilterHistories histories;
@@ -137,7 +144,7 @@ public final class FilterRollout {
             taken = rollouts.stream()
                     .filter(Rollout::isTaken)
                     .collect(Collectors.toMap(rollout -> rollout.child, Rollout::firstApplication));
-            reviewed = advertised;
+            reviewed = rollouts.stream().anyMatch(rollout -> rollout.isRequeueing) ? Set.of() : advertised;
         }
     }
 
@@ -149,6 +156,23 @@ public final class FilterRollout {
     /** Makes the next survey review the histories, to find a note that was written while this node joined. */
     public void sweep() {
         reviewed = Set.of();
+    }
+
+    /** Forgets a child's awaited filters, and drops the events that were parked for them. The caller may repeat it after a failure. */
+    public static void resolve(Store<?> store, String child) {
+        FilterHistories histories = store.extension(FilterHistories.class).orElseThrow();
+        histories.forgetAwaited(child);
+        generations(store.leases().survey().layout(), child).forEach(one -> histories.requeueRejected(one, ""));
+        List<Claim> items;
+        do {
+            items = histories.rejectedItems(child, null, null, "", PAGE);
+        } while (!items.isEmpty() && store.claims().discard(items) > 0);
+    }
+
+    private static List<Layout.Attachment> generations(Layout layout, String child) {
+        return layout.attachments().stream()
+                .filter(attachment -> attachment.declared().equals(child))
+                .toList();
     }
 
     /** Returns the guard for a child's cursors. */
@@ -197,7 +221,11 @@ public final class FilterRollout {
         private final List<DeclaredFilter> others;
         private final Set<String> notes;
         private final HandlerLineage lineage;
+        private final Set<String> awaited;
+        private final Set<String> awaitedTypes;
         private String current;
+        /** Whether the review has to be repeated once the parked events are delivered. */
+        private boolean isRequeueing;
 
         Rollout(FilterHistories source, ChildSpec<?> spec, FilterHistory history) {
             this.source = source;
@@ -210,6 +238,8 @@ public final class FilterRollout {
                     .toList();
             this.notes = new HashSet<>(history.notes());
             this.lineage = new HandlerLineage(own, notes);
+            this.awaited = new HashSet<>(history.awaited());
+            this.awaitedTypes = new HashSet<>(history.awaitedTypes());
             this.current = history.current();
         }
 
@@ -227,6 +257,13 @@ public final class FilterRollout {
             if (accepting.stream()
                     .anyMatch(other -> isOfFirstService(other) || (isExpected(other) && waitsFor(other, type)))) {
                 return false;
+            }
+            for (DeclaredFilter other : accepting) {
+                if (!isOfOtherService(other)
+                        && (isExpected(other) || awaited.contains(other.text()) || awaitedTypes.contains(type))) {
+                    noteParked(other, type);
+                    throw new AwaitedEventException(type, own.fingerprint());
+                }
             }
             accepting.forEach(other -> noteMissed(other, type));
             return true;
@@ -281,8 +318,7 @@ public final class FilterRollout {
         }
 
         private boolean isExpected(DeclaredFilter other) {
-            return takesPrecedence(other)
-                    && (current.equals(other.text()) || (isNewer(other) && !hasNote(Notes.MISSED, other)));
+            return takesPrecedence(other) && current.equals(other.text());
         }
 
         private boolean hasNote(String prefix, DeclaredFilter filter) {
@@ -309,42 +345,81 @@ public final class FilterRollout {
             return since == null || now - since < limit.toNanos();
         }
 
-        /** MUST precede the checkpoint that passes the event. */
-        private void noteMissed(DeclaredFilter other, String type) {
-            Set<String> added = new HashSet<>(Set.of(Notes.MISSED + other.fingerprint()));
-            if (!own.declarative().passesType(type) && notes.size() < MAX_NOTES) {
-                added.add(Notes.MISSED_TYPE + type);
+        /** MUST precede the checkpoint that parks the event. */
+        private void noteParked(DeclaredFilter other, String type) {
+            boolean isNew = awaitedTypes.size() < MAX_NOTES && awaitedTypes.add(type);
+            if (isNew || isExpected(other)) {
+                source.updateAwaited(child, other.text(), isNew ? Set.of(type) : Set.of(), Set.of());
             }
-            boolean awaited = isExpected(other);
-            if (awaited) {
-                report(
-                        "a process declared a filter that accepts events of type '" + type
-                                + "', but no node runs with it." + " The child now filters these events",
-                        "Unless that release was rolled back for good or its handler was renamed, deploy it and "
-                                + repair());
-            } else if (isOfOtherService(other) && !notes.containsAll(added)) {
-                report(
-                        "a second service used this name for events of type '" + type
-                                + "', and its handler has missed some",
-                        "Rename the handler in that service, and check its effects");
-            }
-            if (awaited || !notes.containsAll(added)) {
-                // The other filter ceases to be the current one, so that the next process that declares it is awaited
-                // again.
-                update(added, awaited ? Set.of(Notes.RAN + other.fingerprint()) : Set.of(), awaited ? other : own);
+            if (isExpected(other)) {
+                // The other filter ceases to be the current one, so that the partition waits again for its next
+                // process.
+                awaited.add(other.text());
+                update(Set.of(), Set.of(Notes.RAN + other.fingerprint()), other);
             }
             waitingSince
                     .keySet()
                     .removeIf(one -> one.child().equals(child) && one.filter().equals(other));
         }
 
-        /** Marks the child if this node is to run it, and wants events that it has missed. */
+        /** MUST precede the checkpoint that passes the event. */
+        private void noteMissed(DeclaredFilter other, String type) {
+            Set<String> added = new HashSet<>(Set.of(Notes.MISSED + other.fingerprint()));
+            if (!own.declarative().passesType(type) && notes.size() < MAX_NOTES) {
+                added.add(Notes.MISSED_TYPE + type);
+            }
+            if (notes.containsAll(added)) {
+                return;
+            }
+            if (isOfOtherService(other)) {
+                Problem problem = ProblemKind.FILTER_ROLLOUT.problem(
+                        child,
+                        "a second service used this name for events of type '" + type
+                                + "', and its handler has missed some",
+                        "Rename the handler in that service, and check its effects. Then run `fanout resolve filter_rollout "
+                                + child + "`, which accepts the missed events.");
+                store.distances().report(problem, ProblemKind.UNTIL_RESOLVED);
+            }
+            update(added, Set.of(), own);
+        }
+
+        private void reviewAwaited() {
+            List<Layout.Attachment> generations = generations(layout, child);
+            generations.forEach(one -> source.requeueRejected(one, own.fingerprint()));
+            // A type stays awaited while events are parked, because this filter may reject them by a condition.
+            Set<String> accepted =
+                    awaitedTypes.stream().filter(own.declarative()::passesType).collect(Collectors.toSet());
+            List<Rejections> parked = accepted.isEmpty()
+                    ? List.of()
+                    : generations.stream().map(source::rejections).toList();
+            isRequeueing = parked.stream().anyMatch(one -> one.requested() > 0);
+            if (!accepted.isEmpty() && !isRequeueing && parked.stream().allMatch(one -> one.waiting() == 0)) {
+                source.updateAwaited(child, own.text(), Set.of(), accepted);
+            } else if (hasReturned()) {
+                source.updateAwaited(child, own.text(), Set.of(), Set.of());
+            }
+        }
+
+        /**
+         * Returns whether an earlier filter has replaced the others for good, as when a removed handler is added again. That release
+         * can be rolled back too. Neither an old node that restarts during a rollout nor the target of a rollback counts.
+         */
+        private boolean hasReturned() {
+            return current.equals(own.text())
+                    && !awaited.contains(own.text())
+                    && others.stream()
+                            .noneMatch(other ->
+                                    isLive(child, other) || (awaited.contains(other.text()) && !own.covers(other)));
+        }
+
+        /** If this node is to run the child, requeues what other filters have parked, and marks the child if it has missed events. */
         void review() {
             if (!isLive(child, own)
                     || isTaken()
                     || others.stream().anyMatch(one -> takesPrecedence(one) && isLive(child, one))) {
                 return;
             }
+            reviewAwaited();
             Set<String> wanted = notes.stream().filter(this::isWanted).collect(Collectors.toSet());
             if (!wanted.isEmpty()) {
                 // The notes MUST be taken before the attachments are read. A rebuild that starts later is not
@@ -352,8 +427,7 @@ public final class FilterRollout {
                 Set<String> due = Set.of(Notes.MARK_DUE + Long.toHexString(platform.random()));
                 update(due, wanted, own);
                 Survey survey = store.leases().survey();
-                survey.layout().attachments().stream()
-                        .filter(attachment -> attachment.declared().equals(child))
+                generations(survey.layout(), child).stream()
                         .filter(attachment -> !attachment.isCopy() || hasHadOwner(attachment, survey))
                         .forEach(attachment -> source.markIncomplete(attachment.no()));
                 update(Set.of(), due, own);
@@ -362,12 +436,6 @@ public final class FilterRollout {
                         "child={} is marked as in need of a rebuild: nodes with another filter have passed events that this"
                                 + " node's filter accepts",
                         child);
-            }
-            if (others.stream().anyMatch(other -> !other.covers(own)) && hasNodeOfEarlierVersion()) {
-                report(
-                        "the child's filter has changed while nodes of an earlier fanout version run it. They pass the"
-                                + " events that only the new filter accepts",
-                        "Finish the rollout, and " + repair() + " if such events were appended meanwhile");
             }
         }
 
@@ -387,30 +455,11 @@ public final class FilterRollout {
                                             note.equals(Notes.MISSED + other.fingerprint()) && own.covers(other));
         }
 
-        /** Such a node advertises no filter, although every declaration has had one. */
-        private boolean hasNodeOfEarlierVersion() {
-            DeclaredFilter none = DeclaredFilter.parse("");
-            return !order.contains(none.text()) && isLive(child, none);
-        }
-
         private void update(Set<String> added, Set<String> removed, DeclaredFilter replaced) {
             source.updateFilterHistory(child, added, removed, replaced.text(), own.text());
             notes.removeAll(removed);
             notes.addAll(added);
             current = current.equals(replaced.text()) ? own.text() : current;
-        }
-
-        private String repair() {
-            return capabilities.names().contains(Announcements.withoutReset(child))
-                    ? "check the handler's effects"
-                    : "rebuild the child";
-        }
-
-        private void report(String cause, String remedy) {
-            String steps = remedy + ". Then run `fanout resolve filter_rollout " + child
-                    + "`, which accepts the missed events.";
-            store.distances()
-                    .report(ProblemKind.FILTER_ROLLOUT.problem(child, cause, steps), ProblemKind.UNTIL_RESOLVED);
         }
     }
 }

@@ -12,10 +12,13 @@ import dev.fanout.Status.Problem;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.topology.Announcements;
 import dev.fanout.internal.topology.Filters;
+import dev.fanout.spi.Claims.Claim;
+import dev.fanout.spi.Claims.Holding;
 import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.Queues.Registration;
 import dev.fanout.spi.Queues.Subscription;
 import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.FilterHistories;
 import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,14 +28,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * An instance that this process {@linkplain Queue#declare declares}. Its stored filter is kept at the union of what the live nodes
  * declare: it widens at once, and narrows when it has been too wide for one lease. Each node advertises its own filter as a
  * capability. Thread-safe.
+ *
+ * <p>The stored filter also keeps covering the {@linkplain FilterHistories awaited} ones, which a rollback leaves behind. Their items
+ * are enqueued and made dead, so that they block nothing, and a node with any other filter requeues them.
  *
  * <p>For all tenants, the declared tenant's instance is the template. The others are copied from it before their events are enqueued.
  */
@@ -43,7 +51,13 @@ final class DeclaredInstance {
     private static final int MAX_REPORTED_TYPES = 20;
     private static final Duration PROBLEM_VALIDITY = Duration.ofDays(1);
 
+    private static final Duration LONGEST_SWEEP_INTERVAL = Duration.ofMinutes(10);
+
+    /** The outcome of an item that waits for another release. It is not given up. */
+    static final Outcome AWAITED = Outcome.park("only a release that is not running accepts this event");
+
     private final String queue;
+    private final FilterHistories histories;
     private final Registration registration;
     private final InstanceSpec spec;
     private final boolean allTenants;
@@ -77,6 +91,12 @@ final class DeclaredInstance {
     private @Nullable Stored tooWide;
     private long tooWideSince;
 
+    /** The live nodes, and since when they are the same. */
+    private List<Long> members = List.of();
+
+    private long membersSince;
+    private long sweptAt;
+
     private record Stored(
             long change, Filter filter, @Nullable String config) {}
 
@@ -92,6 +112,7 @@ final class DeclaredInstance {
         this.spec = registration.spec();
         this.allTenants = allTenants;
         this.store = store;
+        this.histories = store.extension(FilterHistories.class).orElseThrow();
         this.settings = settings;
         this.nodes = nodes;
         this.found = spec.filter();
@@ -118,6 +139,9 @@ final class DeclaredInstance {
         awaitsNode = !union.equals(found);
         // A restart that changes nothing MUST NOT write: it could undo what another release has just stored.
         declared = (before != null && isStored(copy(spec.tenant(), union).spec())) || write(union);
+        if (declared) {
+            histories.declareInstanceFilter(queue, spec, found, awaitsNode);
+        }
         return declared;
     }
 
@@ -150,6 +174,34 @@ final class DeclaredInstance {
             awaitsNode = false;
             narrowIfDue(now);
         }
+        if (isNode) {
+            requeueIfDue();
+        }
+    }
+
+    /** Another process may be about to reject an item, so this repeats, at intervals that double after each change of the nodes. */
+    private void requeueIfDue() {
+        long time = store.platform().nanoTime();
+        List<Long> alive = nodes.get().stream().map(Node::no).toList();
+        if (!alive.equals(members)) {
+            members = alive;
+            membersSince = time;
+            sweptAt = time;
+        }
+        if (time - sweptAt < Math.min(sweptAt - membersSince, LONGEST_SWEEP_INTERVAL.toNanos())) {
+            return;
+        }
+        List<Claim> items =
+                histories.rejectedItems(queue, allTenants ? null : spec.tenant(), spec.id(), fingerprint(), PAGE);
+        items.stream()
+                .collect(Collectors.groupingBy(
+                        Claim::line, TreeMap::new, Collectors.mapping(Claim::no, Collectors.toList())))
+                .forEach((line, numbers) -> store.claims().requeue(line, Optional.of(numbers)));
+        sweptAt = items.size() < PAGE ? time : sweptAt;
+    }
+
+    private String fingerprint() {
+        return Filters.fingerprint(spec.filter().json());
     }
 
     private void narrowIfDue(Stored now) {
@@ -160,9 +212,20 @@ final class DeclaredInstance {
         } else if (!now.equals(tooWide)) {
             tooWide = now;
             tooWideSince = time;
-        } else if (time - tooWideSince >= settings.leaseLength().toNanos() && write(wanted)) {
-            LOG.info("queue={} instance={} has a narrower filter: no node declares the wider one", queue, spec.id());
+        } else if (hasWaited(now)) {
+            Filter kept = histories.awaitedFilters(queue, spec).stream().reduce(wanted, Filters::union);
+            if (!Filters.covers(kept, now.filter()) && write(kept)) {
+                LOG.info(
+                        "queue={} instance={} has a narrower filter: no node declares the wider one", queue, spec.id());
+            }
         }
+    }
+
+    /** Returns whether the stored filter has been too wide for one lease, which covers a process that is starting. */
+    private boolean hasWaited(Stored now) {
+        return now.equals(tooWide)
+                && store.platform().nanoTime() - tooWideSince
+                        >= settings.leaseLength().toNanos();
     }
 
     private Filter wanted(List<Filter> advertised) {
@@ -229,21 +292,26 @@ final class DeclaredInstance {
      *
      * @param currentName supplies the queue's stored name
      */
-    Outcome handle(Queue.Item item, ConsumerSpec.Handler handler, Supplier<String> currentName) throws Exception {
+    Outcome handle(Queue.Item item, ConsumerSpec consumer, Supplier<String> currentName) throws Exception {
+        ConsumerSpec.Handler handler = consumer.handler();
         Event event = item.event();
         if (event.erased() || Filters.passes(spec.filter(), event)) {
             return handler.handle(item);
         }
-        Outcome diverted = currentName.get().equals(queue) ? divert(item) : leave(item);
+        Outcome diverted = currentName.get().equals(queue) ? divert(item, consumer.lease()) : leave(item);
         if (diverted != null) {
             return diverted;
         }
         Outcome outcome = handler.handle(item);
-        // A rollback looks like the removal of a handler. Dead items block nothing, and a requeue recovers them.
+        // The handler was removed while the item waited. Dead items block nothing, and a requeue recovers them.
         return outcome instanceof Outcome.Skip ? unhandled(event) : outcome;
     }
 
     private synchronized Outcome unhandled(Event event) {
+        // Each new declaration awaits a filter, so only an operator can have removed them all.
+        if (histories.awaitedFilters(queue, spec).isEmpty()) {
+            return Outcome.skip("filter_rollout was resolved");
+        }
         if (unhandledTypes.size() < MAX_REPORTED_TYPES && unhandledTypes.add(event.type())) {
             reportedAt.remove(ProblemKind.ITEMS_UNHANDLED);
         }
@@ -251,19 +319,31 @@ final class DeclaredInstance {
                 ProblemKind.ITEMS_UNHANDLED,
                 "no running release handles items of the types " + unhandledTypes
                         + ", so they are dead; Queue.depths counts the dead items, and Queue.dead lists them",
-                "After a rollback, deploy the release that handles them, then requeue the dead items. Discard them if their"
+                "Deploy a release that handles them, then requeue the dead items. Discard them if their"
                         + " handler was removed on purpose");
         return Outcome.park("no running release handles items of type '" + event.type() + "'");
     }
 
     /** Decides on an event that this process's filter rejects. Returns null for one that an earlier filter enqueued. */
-    private synchronized @Nullable Outcome divert(Queue.Item item) {
+    private synchronized @Nullable Outcome divert(Queue.Item item, Duration lease) {
         Event event = item.event();
         Stored now = refresh();
         List<Filter> advertised = advertised();
         boolean enqueued = now != null && Filters.passes(now.filter(), event);
+        Filter live = wanted(advertised);
         if (advertised.stream().anyMatch(other -> Filters.passes(other, event))
-                || (now != null && enqueued && !Filters.covers(wanted(advertised), now.filter()))) {
+                || (now != null && enqueued && !Filters.covers(live, now.filter()) && !hasWaited(now))) {
+            return leave(item);
+        }
+        List<Filter> awaited = histories.awaitedFilters(queue, spec);
+        if (awaited.stream().anyMatch(other -> Filters.passes(other, event))) {
+            // Only an item whose lease was extended has a row to mark.
+            Claim claim = ClaimedItem.of(queue, item).claim();
+            store.claims().hold(List.of(claim), new Holding(true, lease, false, 0, null));
+            histories.rejectItem(claim, fingerprint());
+            return AWAITED;
+        }
+        if (now != null && enqueued && !Filters.covers(awaited.stream().reduce(live, Filters::union), now.filter())) {
             return leave(item);
         }
         if (!enqueued && Filters.passes(found, event)) {

@@ -101,7 +101,7 @@ public final class DeclaredInstances implements Worker {
             for (Map.Entry<List<String>, DeclaredInstance> declared : all.entrySet()) {
                 if (declared.getKey().get(0).equals(queue)
                         && declared.getValue().serves(item)) {
-                    return declared.getValue().handle(item, spec.handler(), currentName);
+                    return declared.getValue().handle(item, spec, currentName);
                 }
             }
             return spec.handler().handle(item);

@@ -243,6 +243,13 @@ public final class CursorReporter implements HangListener {
         node.waiterRegistry().parked(child, record.event().entity());
     }
 
+    /** Reports an event that is parked for another release. It stores no failure, because the child is not failing. */
+    void awaits(Event event, String cause) {
+        warnThrottled("parked an entity for another release", "{} parked {}: {}", label, event.entity(), cause);
+        node.listener().parked(child, partition, event, cause);
+        node.waiterRegistry().parked(child, event.entity());
+    }
+
     /** Reports an event whose fallback's result is stored. */
     void fellBack(Event event, String cause) {
         warnThrottled(

@@ -4,6 +4,7 @@ package dev.fanout.internal.delivery;
 import dev.fanout.Event;
 import dev.fanout.HandlerTimeoutException;
 import dev.fanout.Outcome;
+import dev.fanout.internal.runtime.AwaitedEventException;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.runtime.DeferredEventException;
 import dev.fanout.internal.topology.ChildFilter;
@@ -49,7 +50,7 @@ public record ChildFilterRunner(
         tombstoneRouter = childFilter.acceptsAll() ? null : tombstoneRouter;
     }
 
-    /** A record for which the filter failed, with its index in the input. */
+    /** A record for which the filter failed, or that must be parked for another release, with its index in the input. */
     public record FilterFailure(int index, LogRecord record, Outcome outcome) {}
 
     /**
@@ -121,11 +122,17 @@ public record ChildFilterRunner(
                 if (accepted == null) {
                     // MUST stay outside the try block: a failure of the store is no failure of the event.
                     check = check == null ? rejectionGuard.begin() : check;
-                    if (!mayPass(record.event(), check)) {
-                        var deferral = new DeferredEventException("the filter of another release accepts the event");
-                        return new FilterResult(examined.subList(0, i), failures, deferral);
+                    try {
+                        if (!mayPass(record.event(), check)) {
+                            var deferral =
+                                    new DeferredEventException("the filter of another release accepts the event");
+                            return new FilterResult(examined.subList(0, i), failures, deferral);
+                        }
+                        settled.put(record.position(), Disposition.FILTERED);
+                    } catch (AwaitedEventException awaited) {
+                        skipped.add(record.entityNo());
+                        failures.add(new FilterFailure(i, record, Outcome.failed(awaited)));
                     }
-                    settled.put(record.position(), Disposition.FILTERED);
                 } else {
                     examined.set(i, accepted);
                     if (tombstoneRouter != null) {

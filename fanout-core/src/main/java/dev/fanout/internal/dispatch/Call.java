@@ -2,6 +2,7 @@
 package dev.fanout.internal.dispatch;
 
 import dev.fanout.Outcome;
+import dev.fanout.internal.runtime.AwaitedEventException;
 import dev.fanout.spi.LogRecord;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -81,6 +82,14 @@ public final class Call {
     /** Returns the failure of the filter, if this call only reports that. */
     public @Nullable Outcome filterFailure() {
         return slots.get(0).failure;
+    }
+
+    /** Returns why the event waits for another release, if this call only reports that. */
+    public @Nullable AwaitedEventException awaited() {
+        return filterFailure() instanceof Outcome.Failed failed
+                        && failed.cause() instanceof AwaitedEventException awaited
+                ? awaited
+                : null;
     }
 
     /** Returns the child's failure sequence when this call failed. Other calls may run before the worker handles that. */

@@ -306,8 +306,9 @@ public final class Dispatcher {
         Outcome failure = result.failure();
         // Classifying runs the application's getCause() and getMessage(), so it stays outside the lock.
         boolean pauses = FailurePolicy.pausesPartition(failure);
-        boolean holds = failure != null && holds(call, result, failure);
-        Evidence evidence = failure == null || pauses || holds ? Evidence.NONE : evidenceOf(first, failure);
+        boolean awaits = call.awaited() != null;
+        boolean holds = failure != null && !awaits && holds(call, result, failure);
+        Evidence evidence = failure == null || pauses || holds || awaits ? Evidence.NONE : evidenceOf(first, failure);
         synchronized (window) {
             long now = platform.nanoTime();
             if (failure == null || !target.rollsBack()) {
@@ -328,7 +329,9 @@ public final class Dispatcher {
             Turn turn = call.isRetry() ? Turn.RETRY : Turn.FIRST_ATTEMPT;
             budget.ended(turn, call.entities.size(), evidence, window.ready.entities() > 0, call.begun, now);
             retryShare.ended(call, poolLimited, now);
-            sizer.record(call.slots.size(), call.settled, result, call.begun, now);
+            if (!awaits) {
+                sizer.record(call.slots.size(), call.settled, result, call.begun, now);
+            }
             if (failure == null) {
                 window.release(call);
                 running--;

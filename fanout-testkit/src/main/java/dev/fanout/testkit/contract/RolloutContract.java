@@ -38,10 +38,34 @@ abstract class RolloutContract<T> extends AttachmentFixture<T> {
         declare(FIRST);
 
         assertThat(histories().filterHistories(List.of("search", "table", "unknown")))
-                .isEqualTo(Map.of("search", new FilterHistory(FIRST, List.of("", FIRST, SECOND), Set.of())));
+                .isEqualTo(Map.of(
+                        "search",
+                        new FilterHistory(
+                                FIRST, List.of("", FIRST, SECOND), Set.of(), Set.of(FIRST, SECOND), Set.of())));
         assertThat(List.of("search", "table", "unknown"))
                 .map(histories()::currentFilter)
                 .containsExactly(FIRST, "", "");
+    }
+
+    @Test
+    void only_the_current_filter_can_be_awaited_and_awaited_types_outlast_a_new_filter() {
+        declare(FIRST);
+        histories().forgetAwaited("search");
+        histories().updateAwaited("search", "", Set.of("a", "b"), Set.of());
+        assertThat(historyOf("search"))
+                .isEqualTo(new FilterHistory(FIRST, List.of("", FIRST), Set.of(), Set.of(), Set.of("a", "b")));
+
+        histories().updateAwaited("search", FIRST, Set.of(), Set.of("a"));
+        assertThat(historyOf("search"))
+                .isEqualTo(new FilterHistory(FIRST, List.of("", FIRST), Set.of(), Set.of(FIRST), Set.of("b")));
+        declare(SECOND);
+        assertThat(historyOf("search"))
+                .isEqualTo(
+                        new FilterHistory(SECOND, List.of("", FIRST, SECOND), Set.of(), Set.of(SECOND), Set.of("b")));
+
+        histories().forgetAwaited("search");
+        assertThat(historyOf("search"))
+                .isEqualTo(new FilterHistory(SECOND, List.of("", FIRST, SECOND), Set.of(), Set.of(), Set.of()));
     }
 
     @Test
@@ -52,7 +76,12 @@ abstract class RolloutContract<T> extends AttachmentFixture<T> {
         filters.forEach(this::declare);
 
         assertThat(historyOf("search"))
-                .isEqualTo(new FilterHistory(filters.get(filters.size() - 1), filters, Set.of()));
+                .isEqualTo(new FilterHistory(
+                        filters.get(filters.size() - 1),
+                        filters,
+                        Set.of(),
+                        Set.of(filters.get(filters.size() - 1)),
+                        Set.of()));
     }
 
     @Test
@@ -60,10 +89,12 @@ abstract class RolloutContract<T> extends AttachmentFixture<T> {
         declare(FIRST);
 
         histories().updateFilterHistory("search", Set.of("a", "b"), Set.of(), SECOND, "");
-        assertThat(historyOf("search")).isEqualTo(new FilterHistory(FIRST, List.of("", FIRST), Set.of("a", "b")));
+        assertThat(historyOf("search"))
+                .isEqualTo(new FilterHistory(FIRST, List.of("", FIRST), Set.of("a", "b"), Set.of(FIRST), Set.of()));
 
         histories().updateFilterHistory("search", Set.of("c"), Set.of("a"), FIRST, "");
-        assertThat(historyOf("search")).isEqualTo(new FilterHistory("", List.of("", FIRST), Set.of("b", "c")));
+        assertThat(historyOf("search"))
+                .isEqualTo(new FilterHistory("", List.of("", FIRST), Set.of("b", "c"), Set.of(FIRST), Set.of()));
     }
 
     @Test
@@ -73,13 +104,15 @@ abstract class RolloutContract<T> extends AttachmentFixture<T> {
 
         attachments.rename("search", "finder");
         store.history().begin(new History.Order("finder", Rebuild.Form.IN_PLACE, true, false, "00000000000000f1"));
-        assertThat(historyOf("finder")).isEqualTo(new FilterHistory(FIRST, List.of("", FIRST), Set.of("a")));
+        assertThat(historyOf("finder"))
+                .isEqualTo(new FilterHistory(FIRST, List.of("", FIRST), Set.of("a"), Set.of(FIRST), Set.of()));
         assertThat(historyOf("search")).isNull();
 
         attachments.detach("finder");
         assertThat(historyOf("finder")).isNull();
         attachments.attach(child("finder", "assets", true));
-        assertThat(historyOf("finder")).isEqualTo(new FilterHistory("", List.of("", FIRST), Set.of()));
+        assertThat(historyOf("finder"))
+                .isEqualTo(new FilterHistory("", List.of("", FIRST), Set.of(), Set.of(FIRST), Set.of()));
     }
 
     @Test
@@ -88,7 +121,8 @@ abstract class RolloutContract<T> extends AttachmentFixture<T> {
         declare(FIRST);
         attachments.attach(child("search", "assets", true));
 
-        assertThat(historyOf("search")).isEqualTo(new FilterHistory("", List.of("", FIRST), Set.of()));
+        assertThat(historyOf("search"))
+                .isEqualTo(new FilterHistory("", List.of("", FIRST), Set.of(), Set.of(FIRST), Set.of()));
     }
 
     @Test

@@ -465,6 +465,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** Events that wait for a rolled-back release. */
+    @Nested
+    class AwaitedFilters extends AwaitedFilterContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** Erasure. */
     @Nested
     class Erasing extends ErasureContract<T> {

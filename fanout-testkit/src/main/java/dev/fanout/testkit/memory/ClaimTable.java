@@ -58,6 +58,9 @@ final class ClaimTable {
     /** The attempt after which an operator has retried each item. */
     private final Map<ItemKey, Integer> urgentAttempts = new HashMap<>();
 
+    /** The attempt at which a filter has rejected each item, and that filter's fingerprint. */
+    private final Map<ItemKey, Map.Entry<Integer, String>> rejections = new HashMap<>();
+
     private final UndoLog undoLog;
     private final QueueTable queues;
 
@@ -520,6 +523,33 @@ final class ClaimTable {
         undoLog.remove(urgentAttempts, key);
         queues.countDiscardedItem(listed.line());
         return true;
+    }
+
+    void reject(Claim claim, String fingerprint) {
+        ItemKey key = new ItemKey(claim.line(), claim.no());
+        UnsettledItem entry = unsettledItems.get(key);
+        if (entry != null && entry.attempts() == claim.attempt()) {
+            undoLog.put(rejections, key, Map.entry(claim.attempt(), fingerprint));
+        }
+    }
+
+    /** Returns the dead items that were rejected by a filter with another fingerprint. */
+    Stream<Claim> rejected(long instanceNo, String except) {
+        return dead(instanceNo).stream()
+                .filter(entry -> {
+                    var mark =
+                            rejections.get(new ItemKey(instanceNo, entry.item().no()));
+                    return mark != null
+                            && mark.getKey() == entry.attempts()
+                            && !mark.getValue().equals(except);
+                })
+                .map(entry -> new Claim(
+                        instanceNo,
+                        entry.item().no(),
+                        entry.attempts(),
+                        entry.item().entityNo(),
+                        entry.item().version(),
+                        0));
     }
 
     List<UnsettledItem> dead(long instanceNo) {

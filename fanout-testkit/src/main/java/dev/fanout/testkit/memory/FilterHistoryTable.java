@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.Filter;
 import dev.fanout.spi.internal.FilterHistories;
 import dev.fanout.spi.internal.FilterHistories.FilterHistory;
 import java.util.Collection;
@@ -16,13 +17,18 @@ import org.jspecify.annotations.Nullable;
 /** Stores each child's current filter and its {@linkplain FilterHistories history}. */
 final class FilterHistoryTable {
 
-    private static final FilterHistory UNFILTERED = new FilterHistory("", List.of(), Set.of());
+    private static final FilterHistory UNFILTERED = new FilterHistory("", List.of(), Set.of(), Set.of(), Set.of());
 
     private final Map<String, FilterHistory> histories = new TreeMap<>();
     /** Every filter that a child has had. A derived store outlives its attachment. */
     private final Map<String, Set<String>> everStored = new TreeMap<>();
     /** The filters that a child had before it was last attached. */
     private final Map<String, Set<String>> earlier = new TreeMap<>();
+
+    /** The declared and the awaited filters of instances, by their numbers. */
+    private final Map<Long, List<Filter>> instanceFilters = new TreeMap<>();
+
+    private final Map<Long, List<Filter>> awaitedByInstance = new TreeMap<>();
 
     private final UndoLog undoLog;
 
@@ -68,17 +74,15 @@ final class FilterHistoryTable {
     /** Stores the filter of a new child. */
     void begin(String child, @Nullable String filter) {
         add(earlier, child, everStored.getOrDefault(child, Set.of()));
-        put(child, new FilterHistory(Objects.requireNonNullElse(filter, ""), List.of(), Set.of()));
+        put(child, new FilterHistory(Objects.requireNonNullElse(filter, ""), List.of(), Set.of(), Set.of(), Set.of()));
     }
 
     /** Stores the filter of a reattached child, and drops the notes. */
     void reattach(String child, @Nullable String filter) {
         add(earlier, child, everStored.getOrDefault(child, Set.of()));
+        FilterHistory before = of(child);
+put(child, new FilterHistory(before.current(), before.filters(), Set.of(), before.awaited(), before.awaitedTypes()));
         declare(child, filter);
-        undoLog.put(
-                histories,
-                child,
-                new FilterHistory(of(child).current(), of(child).filters(), Set.of()));
     }
 
     /** Stores the filter that a process declares for a stored child. */
@@ -90,7 +94,9 @@ final class FilterHistoryTable {
                     .distinct()
                     .toList();
             List<String> kept = all.subList(Math.max(0, all.size() - FilterHistories.LENGTH), all.size());
-            put(child, new FilterHistory(text, kept, before.notes()));
+            Set<String> awaited = new HashSet<>(before.filters().contains(text) ? before.awaited() : Set.of());
+            awaited.add(all.indexOf(text) > all.indexOf(before.current()) ? text : before.current());
+            put(child, new FilterHistory(text, kept, before.notes(), Set.copyOf(awaited), before.awaitedTypes()));
         }
     }
 
@@ -113,6 +119,57 @@ final class FilterHistoryTable {
         notes.removeAll(removed);
         notes.addAll(added);
         String current = before.current().equals(replaced) ? replacement : before.current();
-        put(child, new FilterHistory(current, before.filters(), Set.copyOf(notes)));
+        put(
+                child,
+                new FilterHistory(
+                        current, before.filters(), Set.copyOf(notes), before.awaited(), before.awaitedTypes()));
+    }
+
+    void updateAwaited(String child, String filter, Set<String> addedTypes, Set<String> removedTypes) {
+        FilterHistory before = of(child);
+        Set<String> awaited = new HashSet<>(before.awaited());
+        if (before.current().equals(filter)) {
+            awaited.add(filter);
+        }
+        Set<String> types = new HashSet<>(before.awaitedTypes());
+        types.addAll(addedTypes);
+        types.removeAll(removedTypes);
+        put(
+                child,
+                new FilterHistory(
+                        before.current(), before.filters(), before.notes(), Set.copyOf(awaited), Set.copyOf(types)));
+    }
+
+    void forgetAwaited(String child, List<Long> instances) {
+        FilterHistory before = of(child);
+        put(child, new FilterHistory(before.current(), before.filters(), before.notes(), Set.of(), Set.of()));
+        undoLog.removeIf(awaitedByInstance, instances::contains);
+    }
+
+    void declareForInstance(long instance, Filter filter, Filter found, boolean widens, boolean hasRejectedItems) {
+        List<Filter> declared = instanceFilters.getOrDefault(instance, List.of());
+        boolean isKnown = declared.contains(filter);
+        if (!isKnown) {
+            List<Filter> all = with(declared.isEmpty() ? List.of(found) : declared, filter);
+            undoLog.put(
+                    instanceFilters,
+                    instance,
+                    all.subList(Math.max(0, all.size() - FilterHistories.LENGTH), all.size()));
+        }
+        if (widens || !isKnown) {
+            undoLog.put(
+                    awaitedByInstance,
+                    instance,
+                    with(isKnown || hasRejectedItems ? awaited(instance) : List.of(), filter));
+        }
+    }
+
+    List<Filter> awaited(long instance) {
+        return awaitedByInstance.getOrDefault(instance, List.of());
+    }
+
+    private static List<Filter> with(List<Filter> filters, Filter last) {
+        return Stream.concat(filters.stream().filter(one -> !one.equals(last)), Stream.of(last))
+                .toList();
     }
 }

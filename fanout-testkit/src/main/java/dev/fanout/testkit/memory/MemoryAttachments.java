@@ -2,7 +2,10 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.EntityRef;
+import dev.fanout.Filter;
+import dev.fanout.InstanceSpec;
 import dev.fanout.spi.Attachments;
+import dev.fanout.spi.Claims.Claim;
 import dev.fanout.spi.Declaration;
 import dev.fanout.spi.DeclarationChanges;
 import dev.fanout.spi.History;
@@ -24,6 +27,8 @@ import java.util.TreeSet;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Attachments} in memory. */
 final class MemoryAttachments implements Attachments, DeclaredDelays, FilterHistories {
@@ -63,6 +68,77 @@ final class MemoryAttachments implements Attachments, DeclaredDelays, FilterHist
             String child, Set<String> added, Set<String> removed, String replaced, String replacement) {
         nodeConnection.write(() -> {
             database.layout.filters.update(child, added, removed, replaced, replacement);
+            return true;
+        });
+    }
+
+    @Override
+    public void updateAwaited(String child, String filter, Set<String> addedTypes, Set<String> removedTypes) {
+        write(() -> database.layout.filters.updateAwaited(child, filter, addedTypes, removedTypes));
+    }
+
+    @Override
+    public void forgetAwaited(String child) {
+        write(() -> database.layout.filters.forgetAwaited(child, instances(child, null, null)));
+    }
+
+    @Override
+    public Rejections rejections(Attachment attachment) {
+        return nodeConnection.read(() -> database.parked.rejections(attachment));
+    }
+
+    @Override
+    public void requeueRejected(Attachment attachment, String except) {
+        write(() -> database.parked.requeueRejected(attachment, except));
+    }
+
+    @Override
+    public void declareInstanceFilter(String queue, InstanceSpec instance, Filter found, boolean widens) {
+        write(() -> {
+            boolean hasRejected =
+                    rejected(queue, null, instance.id(), "").findAny().isPresent();
+            instances(queue, instance.tenant(), instance.id())
+                    .forEach(no -> database.layout.filters.declareForInstance(
+                            no, instance.filter(), found, widens, hasRejected));
+        });
+    }
+
+    @Override
+    public List<Filter> awaitedFilters(String queue, InstanceSpec instance) {
+        return nodeConnection.read(() -> instances(queue, instance.tenant(), instance.id()).stream()
+                .flatMap(no -> database.layout.filters.awaited(no).stream())
+                .toList());
+    }
+
+    @Override
+    public void rejectItem(Claim item, String fingerprint) {
+        write(() -> database.claims.reject(item, fingerprint));
+    }
+
+    @Override
+    public List<Claim> rejectedItems(
+            String queue, @Nullable String tenant, @Nullable String id, String except, int limit) {
+        return nodeConnection.read(
+                () -> rejected(queue, tenant, id, except).limit(limit).toList());
+    }
+
+    private Stream<Claim> rejected(String queue, @Nullable String tenant, @Nullable String id, String except) {
+        return instances(queue, tenant, id).stream().flatMap(no -> database.claims.rejected(no, except));
+    }
+
+    private List<Long> instances(String queue, @Nullable String tenant, @Nullable String id) {
+        return database.queues
+                .instances(queue)
+                .filter(row -> !row.removed())
+                .filter(row -> tenant == null || tenant.equals(row.spec().tenant()))
+                .filter(row -> id == null || id.equals(row.spec().id()))
+                .map(row -> row.no())
+                .toList();
+    }
+
+    private void write(Runnable change) {
+        nodeConnection.write(() -> {
+            change.run();
             return true;
         });
     }

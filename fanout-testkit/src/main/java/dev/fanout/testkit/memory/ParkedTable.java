@@ -16,6 +16,7 @@ import dev.fanout.spi.Parked.Request;
 import dev.fanout.spi.Parked.Wish;
 import dev.fanout.spi.internal.AttemptLimit;
 import dev.fanout.spi.internal.EventAttempts.Count;
+import dev.fanout.spi.internal.FilterHistories.Rejections;
 import dev.fanout.spi.internal.ParkedSelections.Selected;
 import dev.fanout.spi.internal.ScheduledRetries.Waiting;
 import java.time.Duration;
@@ -88,6 +89,10 @@ final class ParkedTable {
             PendingRequest later = pending > other.answered() ? requestCount : null;
             return new ParkedRow(
                     parkedKey, partition, other, attempts + other.attempts(), parkedAt, now, pending, later);
+        }
+
+        boolean isRejected() {
+            return cause.rejectedBy() != null;
         }
 
         Position position() {
@@ -180,6 +185,9 @@ final class ParkedTable {
             ParkedRow known = entities.get(parkedKey);
             if (known == null || known.cause().version() != entry.version()) {
                 undoLog.remove(scheduledRetries, parkedKey);
+                undoLog.put(counts, parkedKey, new Count(entry.version(), 0, null, true));
+            }
+            if (entry.rejectedBy() != null) {
                 undoLog.put(counts, parkedKey, new Count(entry.version(), 0, null, true));
             }
             Count count = Objects.requireNonNull(counts.get(parkedKey));
@@ -440,14 +448,14 @@ final class ParkedTable {
                     count.version(),
                     count.failures(),
                     count.summary(),
-                    row.cause().retryable());
+                    row.cause().retryable() || row.isRejected());
         });
     }
 
     void endAttempts(Layout.Attachment attachment, int partition, @Nullable Long entity, AttemptLimit limit) {
         for (ParkedRow row : oldestFirst(attachment).toList()) {
             ParkedKey key = row.parkedKey();
-            if (row.partition() != partition || (entity != null && entity != key.entity())) {
+            if (row.isRejected() || row.partition() != partition || (entity != null && entity != key.entity())) {
                 continue;
             }
             Count count = Objects.requireNonNull(counts.get(key));
@@ -479,6 +487,23 @@ final class ParkedTable {
                 undoLog.put(entities, key, row.retryable(false, isScheduled ? null : request));
             }
         }
+    }
+
+    Rejections rejections(Layout.Attachment attachment) {
+        List<ParkedRow> rejected =
+                rows(attachment).filter(ParkedRow::isRejected).toList();
+        long waiting =
+                rejected.stream().filter(row -> row.requestCount() == null).count();
+        return new Rejections(
+                waiting, rejected.size() - waiting, rows(attachment).count() - rejected.size());
+    }
+
+    void requeueRejected(Layout.Attachment attachment, String except) {
+        oldestFirst(attachment)
+                .filter(row ->
+                        row.isRejected() && !except.equals(row.cause().rejectedBy()) && row.requestCount() == null)
+                .toList()
+                .forEach(row -> requestManually(row, Wish.REQUEUE, row.cause().version()));
     }
 
     void storeLimit(Layout.Attachment attachment, AttemptLimit limit) {
@@ -548,7 +573,9 @@ final class ParkedTable {
                                     Erasures.CAUSE,
                                     was.attempts(),
                                     was.answered(),
-                                    was.retryable()),
+                                    was.retryable(),
+                                    false,
+                                    was.rejectedBy()),
                             row.attempts(),
                             row.parkedAt(),
                             row.lastTriedAt(),

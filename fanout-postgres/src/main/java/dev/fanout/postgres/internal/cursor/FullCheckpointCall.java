@@ -172,7 +172,10 @@ final class FullCheckpointCall {
                             "answered",
                             blocked.stream().mapToInt(Blocked::answered).toArray())
                     .set("retryable", flags(Blocked::retryable))
-                    .set("automatic", flags(Blocked::automatic));
+                    .set("automatic", flags(Blocked::automatic))
+                    .set(
+                            "rejected_by",
+                            blocked.stream().map(Blocked::rejectedBy).toArray(String[]::new));
         }
         if (!parked.isEmpty()) {
             parameters

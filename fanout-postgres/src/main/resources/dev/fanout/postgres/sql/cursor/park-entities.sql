@@ -3,21 +3,22 @@
 -- :answered holds the numbers of the executed requests (0 for none). :automatic marks the failures that start automatic retries.
 -- A retry is a single attempt, so only the fifth other failure in a row ends the automatic retries: a later event may fail just once.
 -- The event's own count starts afresh with each version (see EventAttempts).
+-- An event that a filter has rejected has no count, and so no event_version: no release ends its attempts or starts its fallback.
 -- Writes: parked_entity (upsert by primary key) · Locks: those rows, in the order of their entities as in request-parked-action.sql: no deadlock
 insert into ${schema}.parked_entity as b (attachment, partition, entity_no, version, cause, attempts, asks, retryable_attempt, automatic_attempt,
-       event_version, event_attempts)
+       event_version, event_attempts, rejected_by)
 select :attachment, :partition, n.entity_no, n.version, n.cause, n.attempts, n.answered, case when n.retryable then n.attempts end,
-       case when n.automatic then n.attempts end, n.version, n.attempts
+       case when n.automatic then n.attempts end, case when n.rejected_by is null then n.version end, n.attempts, n.rejected_by
   from unnest(:entities::bigint[], :versions::bigint[], :causes::text[], :attempts::integer[], :answered::integer[], :retryable::boolean[],
-           :automatic::boolean[])
-       n (entity_no, version, cause, attempts, answered, retryable, automatic)
+           :automatic::boolean[], :rejected_by::text[])
+       n (entity_no, version, cause, attempts, answered, retryable, automatic, rejected_by)
  order by n.entity_no
 on conflict (attachment, entity_no) do update
    set version = excluded.version, cause = excluded.cause, attempts = b.attempts + excluded.attempts,
-       last_tried_at = excluded.last_tried_at, event_version = excluded.version,
+       last_tried_at = excluded.last_tried_at, event_version = excluded.event_version, rejected_by = excluded.rejected_by,
        event_attempts = excluded.attempts + case when b.event_version = excluded.version then b.event_attempts
-                                                 when b.version = excluded.version then 1 else 0 end,
-       summary = case when b.event_version = excluded.version then b.summary end,
+                                                 when b.version = excluded.version and b.rejected_by is null then 1 else 0 end,
+       summary = case when b.event_version = excluded.event_version then b.summary end,
        retryable_attempt = b.attempts + excluded.retryable_attempt,
        automatic_attempt = b.attempts + coalesce(excluded.automatic_attempt,
            case when b.automatic_attempt = b.attempts and b.other_failures < 4 then excluded.retryable_attempt end),

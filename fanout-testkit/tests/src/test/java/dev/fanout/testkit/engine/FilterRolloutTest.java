@@ -166,22 +166,39 @@ class FilterRolloutTest extends VirtualScene {
     }
 
     @Test
-    void aRollbackDoesNotStallAndTheStatusShowsWhatWasMissed() {
+    void aRollbackLosesNothing() {
         Release old = new Release(NARROW).start().settled();
         new Release(WIDE).start().settled().fanout.close();
-        old.append("placed", "paid", "shipped");
+        old.append("placed", "paid");
         time.pass(TWO_LEASES);
-
-        assertReceived("placed", "shipped");
-        assertThat(old.problems()).containsExactlyInAnyOrder("filter_rollout", "items_unhandled");
-        assertThat(old.needsRebuild()).isFalse();
+        assertReceived("placed");
         assertThat(old.queue.dead("sender", 100)).hasSize(ENTITIES);
 
-        assertThat(new Release(Filter.type("paid", "refunded"))
-                        .start()
-                        .settled()
-                        .needsRebuild())
-                .isTrue();
+        time.pass(HOUR);
+        Release fixed = new Release(Filter.type("placed", "paid", "refunded")).start();
+        time.pass(MINUTE);
+
+        assertReceived("placed", "paid");
+        assertThat(fixed.problems()).isEmpty();
+        assertThat(fixed.needsRebuild()).isFalse();
+    }
+
+    @Test
+    void theRollbackOfATypeThatWasAddedAgainLosesNothing() {
+        for (Filter filter : List.of(WIDE, NARROW, WIDE)) {
+            Release release = new Release(filter).start();
+            time.pass(MINUTE);
+            release.fanout.close();
+        }
+        Release old = new Release(NARROW).start();
+        old.append("placed", "paid");
+        time.pass(MINUTE);
+        old.fanout.close();
+
+        new Release(WIDE).start();
+        time.pass(MINUTE);
+
+        assertReceived("placed", "paid");
     }
 
     @Test
@@ -221,6 +238,23 @@ class FilterRolloutTest extends VirtualScene {
         assertThat(next.problems()).isEmpty();
         assertThat(next.needsRebuild()).isFalse();
         assertThat(next.queue.instances(1).get(0).spec().filter()).isEqualTo(NARROW);
+    }
+
+    @Test
+    void anOldNodeThatRestartsDuringTheRemovalOfATypeParksNothing() {
+        Release old = new Release(WIDE).start().settled();
+        new Release(NARROW).start().settled();
+        old.fanout.close();
+        Release restarted = new Release(WIDE).start().settled();
+        Release next = new Release(NARROW).start().settled();
+        restarted.fanout.close();
+        time.pass(TWO_LEASES);
+
+        next.append("paid", "shipped");
+        time.pass(BRIEFLY);
+
+        assertReceived("shipped");
+        assertThat(next.fanout.inspect().problems(next.fanout.status())).isEmpty();
     }
 
     @Test

@@ -113,6 +113,8 @@ class InterruptedRolloutTest extends VirtualScene {
                         narrow.rebuilds().start("view");
                         platform.stop();
                         time.pass(MINUTE);
+                        narrow.resolve("filter_rollout", "view");
+                        time.pass(MINUTE);
                         platform.resume();
                     }
                     return call.proceed();
@@ -158,6 +160,8 @@ class InterruptedRolloutTest extends VirtualScene {
             tx.commit();
         }
         append(narrow, "b");
+        time.pass(MINUTE);
+        narrow.resolve("filter_rollout", "view");
         time.pass(MINUTE);
         return narrow;
     }

@@ -155,21 +155,6 @@ class HandlerRolloutTest {
                         }));
     }
 
-    @Test
-    void aRollbackDoesNotStallAndTheNextRolloutAsksForARebuild() {
-        oldRelease().withPropertyValues("fanout.lease-length=6s").run(old -> {
-            newRelease().run(next -> assertThat(next).hasNotFailed());
-            appendOrders(old);
-            awaitEach("order.placed", "order.shipped");
-            assertThat(problems(old)).contains("filter_rollout");
-
-            newRelease()
-                    .run(next -> await().atMost(TIMEOUT)
-                            .until(() ->
-                                    engine(next).status().children().stream().anyMatch(Status.Child::needsRebuild)));
-        });
-    }
-
     private static void place(ApplicationContext context, String tenant) throws Exception {
         append(context, Append.to(new EntityRef(tenant, "order", "1")).event("order.placed", 1));
     }

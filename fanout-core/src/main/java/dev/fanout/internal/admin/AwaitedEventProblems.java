@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import dev.fanout.Queue;
+import dev.fanout.Status.Problem;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.FilterHistories;
+import dev.fanout.spi.internal.FilterHistories.Rejections;
+import dev.fanout.spi.internal.ProblemKind;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Reports the events that wait for a rolled-back release. They are no failures, so they need none of the remedies for those. */
+final class AwaitedEventProblems {
+
+    private static final int MAX_COUNTED_ITEMS = 100_000;
+
+    private AwaitedEventProblems() {}
+
+    /** Returns the problems of a child with parked events, of which the argument has those that assume failures. */
+    static List<Problem> ofChild(Store<?> store, Attachment child, List<Problem> problems) {
+        Rejections parked = histories(store).rejections(child);
+        List<Problem> all = new ArrayList<>(problems);
+        if (parked.failed() == 0 && parked.waiting() + parked.requested() > 0) {
+            all.removeIf(problem -> ProblemKind.PARKED_EVENTS.is(problem) || ProblemKind.ORDER_NOT_STRICT.is(problem));
+        }
+        if (parked.waiting() > 0) {
+            all.add(problem(
+                    child.declared(),
+                    child.child() + " has parked the events of "
+                            + (parked.waiting() == 1 ? "1 entity" : parked.waiting() + " entities")));
+        }
+        return all;
+    }
+
+    /** Returns the problems of a queue, of which the argument has those that assume failures. */
+    static List<Problem> ofQueue(Store<?> store, Queue.Statistics queue, List<Problem> problems) {
+        int items = queue.lastDead() == null
+                ? 0
+                : histories(store)
+                        .rejectedItems(queue.queue(), null, null, "", MAX_COUNTED_ITEMS)
+                        .size();
+        List<Problem> all = new ArrayList<>(problems);
+        if (items > 0) {
+            all.removeIf(problem -> ProblemKind.DEAD_QUEUE_ITEMS.is(problem) && items >= queue.dead());
+            all.add(problem(
+                    queue.queue(),
+                    queue.queue() + " has parked " + (items == MAX_COUNTED_ITEMS ? "at least " : "")
+                            + ProblemText.count(items, "item")));
+        }
+        return all;
+    }
+
+    private static FilterHistories histories(Store<?> store) {
+        return store.extension(FilterHistories.class).orElseThrow();
+    }
+
+    private static Problem problem(String child, String parked) {
+        return ProblemKind.FILTER_ROLLOUT.problem(
+                child,
+                parked + " for another release",
+                "only a release that is not running accepts these events, as after a rollback",
+                "Deploy a release that accepts them, and fanout requeues them. If none will, run `fanout resolve filter_rollout "
+                        + child + "` to drop them.");
+    }
+}
