@@ -3,7 +3,7 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.Filter;
-import dev.fanout.spi.Attachments;
+import dev.fanout.spi.internal.FilterHistories;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.simulation.AttachmentModel.EntityModel;
 import dev.fanout.testkit.simulation.AttachmentModel.PartitionModel;
@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>The child must receive every later event, although the other nodes keep running.
- *   <li>It must need a rebuild if it lacks an odd event that was published after a process had declared the wide filter.
+ *   <li>It must have every odd event that was published after a process had declared the wide filter, and none may still wait for a
+ *       release. No operator helps.
  * </ul>
  */
 final class FilterRolloutWorkload implements FeatureWorkload {
@@ -29,15 +30,16 @@ final class FilterRolloutWorkload implements FeatureWorkload {
     private static final String CHILD = Child.REFILTERED.name();
     private static final Filter WIDE = Filter.type(Child.EVEN, Child.ODD);
 
+    private static final Filter OTHER = Filter.type(Child.EVEN, "changed.other");
     /** The wide filter covers the second one, but not the third. */
-    private static final List<Filter> RELEASES =
-            List.of(WIDE, Filter.type(Child.EVEN), Filter.type(Child.EVEN, "changed.other"));
+    private static final List<Filter> RELEASES = List.of(WIDE, Filter.type(Child.EVEN), OTHER);
 
     private final SimulationContext context;
     private @Nullable Cluster cluster;
     private @Nullable Declared wide;
     private @Nullable Declared last;
     private int processes;
+    private boolean isOtherDeclared;
     private boolean stopped;
 
     /** The ends of the logs when a process had stored its filter. */
@@ -58,9 +60,11 @@ final class FilterRolloutWorkload implements FeatureWorkload {
             return spec;
         }
         // If the first filter were the wide one, declaring that again would start no history.
+        // It is the newest, because a filter that was never declared before would give it up on purpose.
         Filter filter = processes++ == 0
                 ? Filter.type(Child.EVEN)
-                : RELEASES.get(context.random().nextInt(RELEASES.size()));
+                : isOtherDeclared ? RELEASES.get(context.random().nextInt(RELEASES.size())) : OTHER;
+        node.onOpened(() -> isOtherDeclared |= filter.equals(OTHER));
         if (filter.equals(WIDE)) {
             node.onOpened(() -> wide = wide != null ? wide : declaredNow());
         }
@@ -93,10 +97,10 @@ final class FilterRolloutWorkload implements FeatureWorkload {
     @Override
     public Optional<String> unfinished() {
         AttachmentModel attached = Objects.requireNonNull(context.model().current(CHILD));
-        if (needsRebuild()) {
-            return Optional.empty();
+        if (isWaiting()) {
+            return Optional.of(attached + " has parked events that a running node accepts");
         }
-        return firstMissedSince(wide).map(entry -> attached + " lacks " + entry + ", but does not need a rebuild");
+        return firstMissedSince(wide).map(entry -> attached + " lacks " + entry + ", which a rollback has lost");
     }
 
     @Override
@@ -106,10 +110,16 @@ final class FilterRolloutWorkload implements FeatureWorkload {
                         Invariant.ROLLOUT, CHILD + " passed " + entry + ", which a running node accepts"));
     }
 
-    private boolean needsRebuild() {
-        return Objects.requireNonNull(cluster).appendOnlyNode().store().attachments().all().stream()
-                .filter(stored -> stored.attachment().child().equals(CHILD))
-                .anyMatch(Attachments.Stored::needsRebuild);
+    private boolean isWaiting() {
+        var store = Objects.requireNonNull(cluster).appendOnlyNode().store();
+        FilterHistories histories = store.extension(FilterHistories.class).orElseThrow();
+        return store.leases()
+                .survey()
+                .layout()
+                .attachment(CHILD)
+                .map(histories::rejections)
+                .filter(parked -> parked.waiting() + parked.requested() > 0)
+                .isPresent();
     }
 
     private Optional<Entry> firstMissedSince(@Nullable Declared declared) {
