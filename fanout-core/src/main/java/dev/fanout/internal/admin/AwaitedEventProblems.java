@@ -36,11 +36,18 @@ final class AwaitedEventProblems {
 
     /** Returns the problems of a queue, of which the argument has those that assume failures. */
     static List<Problem> ofQueue(Store<?> store, Queue.Statistics queue, List<Problem> problems) {
-        int items = queue.lastDead() == null
-                ? 0
-                : histories(store)
-                        .rejectedItems(queue.queue(), null, null, "", MAX_COUNTED_ITEMS)
-                        .size();
+        // Only the instance of the last dead item is probed, so that a health check does not read every instance.
+        Queue.Depth last = queue.lastDead();
+        FilterHistories histories = histories(store);
+        if (last == null
+                || histories
+                        .rejectedItems(queue.queue(), last.tenant(), last.instance(), "", 1)
+                        .isEmpty()) {
+            return problems;
+        }
+        int items = histories
+                .rejectedItems(queue.queue(), null, null, "", MAX_COUNTED_ITEMS)
+                .size();
         List<Problem> all = new ArrayList<>(problems);
         if (items > 0) {
             all.removeIf(problem -> ProblemKind.DEAD_QUEUE_ITEMS.is(problem) && items >= queue.dead());

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Stores the filters that processes have declared for a child. A store's {@link dev.fanout.spi.Attachments} may implement it.
  * Opening the store adds a changed filter to the history. A history survives a rename and a rebuild.
- * A reattachment keeps its filters, because their nodes may still run, and drops its notes.
+ * A reattachment keeps its filters, because their nodes may still run, and what it awaits. It drops its notes.
  * Filters are in their stored form, with an empty text for no filter.
  *
  * <p>A node parks the events that only an <em>awaited</em> filter accepts. A filter that was never declared before becomes the only
@@ -88,6 +88,6 @@ public interface FilterHistories {
     /** Marks an item with the fingerprint of the filter that rejects it, until its next claim. Its lease MUST have been extended. */
     void rejectItem(Claim item, String fingerprint);
 
-    /** Lists the dead items that were rejected by a filter with another fingerprint. A null tenant or id matches every instance. */
+    /** Lists the dead items that were rejected by a filter with another fingerprint. A null tenant matches all, and then so does a null id. */
     List<Claim> rejectedItems(String queue, @Nullable String tenant, @Nullable String id, String except, int limit);
 }

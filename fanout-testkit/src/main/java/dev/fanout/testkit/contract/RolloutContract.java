@@ -63,6 +63,12 @@ abstract class RolloutContract<T> extends AttachmentFixture<T> {
                 .isEqualTo(
                         new FilterHistory(SECOND, List.of("", FIRST, SECOND), Set.of(), Set.of(SECOND), Set.of("b")));
 
+        attachments.detach("search");
+        attachments.attach(child("search", "assets", true));
+        assertThat(historyOf("search"))
+                .isEqualTo(new FilterHistory("", List.of("", FIRST, SECOND), Set.of(), Set.of(SECOND), Set.of("b")));
+        declare(SECOND);
+
         histories().forgetAwaited("search");
         assertThat(historyOf("search"))
                 .isEqualTo(new FilterHistory(SECOND, List.of("", FIRST, SECOND), Set.of(), Set.of(), Set.of()));

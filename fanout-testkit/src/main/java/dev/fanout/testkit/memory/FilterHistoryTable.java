@@ -81,7 +81,10 @@ final class FilterHistoryTable {
     void reattach(String child, @Nullable String filter) {
         add(earlier, child, everStored.getOrDefault(child, Set.of()));
         FilterHistory before = of(child);
-put(child, new FilterHistory(before.current(), before.filters(), Set.of(), before.awaited(), before.awaitedTypes()));
+        put(
+                child,
+                new FilterHistory(
+                        before.current(), before.filters(), Set.of(), before.awaited(), before.awaitedTypes()));
         declare(child, filter);
     }
 

@@ -386,7 +386,8 @@ class FilterRollbackTest {
     }
 
     private <T> ChildSpec<T> declare(ChildSpec<T> child, Filter filter) {
-        Projection receipts = generations.get(0);
+        Receipts receipts = generations.get(0);
+        Projection withoutGenerations = receipts::apply;
         return switch (kind) {
             case PLAIN -> child.filter(filter).projection(receipts);
             case STRICT -> child.filter(filter).projection(receipts).strictOrder();
@@ -397,7 +398,7 @@ class FilterRollbackTest {
             case CONCURRENT -> child.filter(filter).projection(receipts).concurrency(4);
             case LIMITED ->
                 child.filter(filter)
-                        .projection(receipts::apply)
+                        .projection(withoutGenerations)
                         .maxAttempts(2)
                         .retrySchedule(Duration.ofSeconds(1))
                         .fallback((event, cause) -> fellBack.add(event.type()));

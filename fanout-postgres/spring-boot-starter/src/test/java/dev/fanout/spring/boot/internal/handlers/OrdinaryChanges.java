@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
  *   <li>A release without an application name whose handler replaces a class looks like a second service. The error must end with
  *       the rollout.
  *   <li>After a switchover, the status shows {@code needs_rebuild} until the nodes have reported. It must end, and not be logged.
- *   <li>A return to a handler's earlier event types looks like a rollback, and raises {@code filter_rollout}. No release here does
+ *   <li>A return to a handler's earlier event types looks like a rollback, and parks events under {@code filter_rollout}. No release here does
  *       that.
  * </ul>
  */
