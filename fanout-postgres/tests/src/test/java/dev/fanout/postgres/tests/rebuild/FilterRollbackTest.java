@@ -387,7 +387,7 @@ class FilterRollbackTest {
 
     private <T> ChildSpec<T> declare(ChildSpec<T> child, Filter filter) {
         Receipts receipts = generations.get(0);
-        Projection withoutGenerations = receipts::apply;
+        Projection withoutGenerations = event -> receipts.apply(event);
         return switch (kind) {
             case PLAIN -> child.filter(filter).projection(receipts);
             case STRICT -> child.filter(filter).projection(receipts).strictOrder();
