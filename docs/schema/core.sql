@@ -182,6 +182,8 @@ END,
     max_attempts      integer not null default 0,
     has_fallback      boolean not null default false,
     drop_behind       boolean not null default false,
+    awaited_filters   text[] not null default '{}'::text[],
+    awaited_types     text[] not null default '{}'::text[],
     PRIMARY KEY (no),
     UNIQUE (child),
     FOREIGN KEY (stream) REFERENCES fanout.stream(no),
@@ -245,6 +247,7 @@ create table fanout.parked_entity (
     event_version     bigint,
     event_attempts    integer not null default 0,
     summary           text,
+    rejected_by       text,
     PRIMARY KEY (attachment, entity_no)
 );
 CREATE INDEX parked_entity_wish ON fanout.parked_entity USING btree (attachment, partition, asked_at, entity_no) WHERE wish IS NOT NULL;

@@ -18,28 +18,30 @@ create sequence fanout.queue_change as bigint increment 1 cache 1;
 -- table queue_instance (V2)
 -- An instance: whose it is, what it gets, how it is worked off. One that is removed stays for a while, so that every node hears of it.
 create table fanout.queue_instance (
-    no            bigint not null generated always as identity,
-    change        bigint not null,
-    lost          bigint not null default 0, -- records that the stream removed before it had caught up with them
-    discarded     bigint not null default 0, -- parked events that were given up
-    registered_at timestamp with time zone not null default 
+    no               bigint not null generated always as identity,
+    change           bigint not null,
+    lost             bigint not null default 0, -- records that the stream removed before it had caught up with them
+    discarded        bigint not null default 0, -- parked events that were given up
+    registered_at    timestamp with time zone not null default 
 CASE
     WHEN fanout.may_draw('queue_instance'::text, to_regclass('fanout.queue_instance_no_seq'::text)) THEN clock_timestamp()
     ELSE NULL::timestamp with time zone
 END,
-    removed_at    timestamp with time zone,
-    queue         integer not null,
-    in_flight     integer not null, -- how many items may be claimed at a time
-    depth_limit   integer not null, -- how many may wait; 2147483647: any number
-    late          boolean not null, -- began behind the queue's cursor (queue_behind)
-    policy        text not null,
-    tenant        text not null,
-    id            text not null,
-    filter        jsonb not null, -- in words
-    function      text, -- the registered function that events must pass too
-    config        jsonb, -- what that is made from
-    paused        boolean not null default false,
-    failing_since timestamp with time zone,
+    removed_at       timestamp with time zone,
+    queue            integer not null,
+    in_flight        integer not null, -- how many items may be claimed at a time
+    depth_limit      integer not null, -- how many may wait; 2147483647: any number
+    late             boolean not null, -- began behind the queue's cursor (queue_behind)
+    policy           text not null,
+    tenant           text not null,
+    id               text not null,
+    filter           jsonb not null, -- in words
+    function         text, -- the registered function that events must pass too
+    config           jsonb, -- what that is made from
+    paused           boolean not null default false,
+    failing_since    timestamp with time zone,
+    declared_filters text[] not null default '{}'::text[],
+    awaited_filters  text[] not null default '{}'::text[],
     PRIMARY KEY (no),
     UNIQUE (no, tenant),
     FOREIGN KEY (queue) REFERENCES fanout.queue(no),
@@ -209,6 +211,8 @@ create table fanout.queue_held (
     scheduled_retries integer not null default 0,
     retryable_attempt integer,
     urgent_attempt    integer,
+    rejected_by       text,
+    rejected_attempt  integer,
     PRIMARY KEY (instance, no),
     FOREIGN KEY (entity_no, tenant) REFERENCES fanout.entity(no, tenant),
     FOREIGN KEY (instance, tenant) REFERENCES fanout.queue_instance(no, tenant) ON DELETE CASCADE,

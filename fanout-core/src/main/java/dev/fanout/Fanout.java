@@ -20,6 +20,7 @@ import dev.fanout.internal.append.AppendPlan;
 import dev.fanout.internal.append.BatchOrder;
 import dev.fanout.internal.append.FanoutInterceptorChain;
 import dev.fanout.internal.append.ReplayedAppends;
+import dev.fanout.internal.cluster.FilterRollout;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.lag.RenamedChildProblems;
 import dev.fanout.internal.runtime.ArgumentChecks;
@@ -544,6 +545,8 @@ public final class Fanout<T> implements AutoCloseable {
      * {@code document_child}, it accepts that the child's store is incomplete, until the next loss.
      * That needs the runner role. For {@code queue_lost_records}, it resets the counts of the queue's instances.
      * For a stream's {@code events_not_routed}, the runner role accepts the reported entity type for the present children.
+     * For {@code filter_rollout}, the runner role forgets the filter of the rolled-back release. That drops the parked events
+     * which only that filter accepts, and releases the events behind them.
      *
      * @param kind the problem's kind
      * @param subject the problem's subject
@@ -555,6 +558,9 @@ public final class Fanout<T> implements AutoCloseable {
         ProblemKind.of(Objects.requireNonNull(kind, "kind"))
                 .ifPresent(
                         known -> store.extension(AcceptedLosses.class).ifPresent(losses -> losses.accept(known, name)));
+        if (kind.equals(ProblemKind.FILTER_ROLLOUT.id())) {
+            FilterRollout.resolve(store, name);
+        }
         store.distances().resolve(Causes.storable(kind), name);
         RenamedChildProblems.resolve(store, kind, name);
     }

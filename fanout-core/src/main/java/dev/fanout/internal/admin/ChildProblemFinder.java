@@ -162,7 +162,7 @@ final class ChildProblemFinder {
                         || !(ProblemKind.STUCK.is(found)
                                 || ProblemKind.LATE.is(found)
                                 || ProblemKind.isFailing(found)));
-        return Stream.of(
+        List<Problem> problems = Stream.of(
                         rebuildFailure,
                         delivery,
                         retention(child, rebuildFailure.or(() -> delivery)),
@@ -172,6 +172,9 @@ final class ChildProblemFinder {
                         parked(child))
                 .flatMap(Optional::stream)
                 .toList();
+        return child.sum(Status.Child::parked) == 0
+                ? problems
+                : AwaitedEventProblems.ofChild(store, child.attachment(), problems);
     }
 
     private boolean isStrict(Subject child) {

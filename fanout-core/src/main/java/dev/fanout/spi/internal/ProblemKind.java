@@ -378,9 +378,9 @@ public enum ProblemKind {
             The sink's TLS connection does not verify the host name, and may trust any certificate.
             Remedy: [Verify the certificate and the host name](rabbitmq.md#tls-and-credentials)."""),
     FILTER_ROLLOUT(Rule.ERROR_BUT_HEALTHY, """
-            A child lacks events, because nodes filtered what [another release
-            accepts](changing-streams.md#change-a-filter).
-            Remedy: Finish the rollout and rebuild, unless you rolled back for good. Then run `fanout resolve`."""),
+            A child has parked events that only [a rolled-back release accepts](changing-streams.md#change-a-filter), or it
+            has filtered those of a second service that used its name.
+            Remedy: Deploy a release that accepts them, and fanout requeues them. `fanout resolve` drops them."""),
     NAME_CONFLICT(Rule.ERROR_BUT_HEALTHY, """
             Running processes declare [different handlers with one name](changing-streams.md#use-a-name-in-one-service).
             Remedy: Rename the handler that was added last, or finish the rollout."""),

@@ -229,6 +229,13 @@ enum BrokenEngine {
             "if (type != null) return true;",
             Use.FILTER_ROLLOUTS),
 
+    ROLLED_BACK_FILTER_IGNORED(
+            "a node passes an event that only the filter of a rolled-back release accepts",
+            "dev.fanout.internal.cluster.FilterRollout",
+            "throw new AwaitedEventException(type, own.fingerprint());",
+            "return true;",
+            Use.FILTER_ROLLOUTS),
+
     LOSS_UNCOUNTED(
             "records that were removed before their delivery are not counted as lost",
             "dev.fanout.internal.dispatch.Window",
