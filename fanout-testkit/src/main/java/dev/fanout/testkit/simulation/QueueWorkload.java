@@ -118,9 +118,10 @@ final class QueueWorkload {
             return;
         }
         liftDepthLimits();
-        boolean mayMiss = context.options().mayLose(Child.QUEUE);
-        long deadline = context.now() + (mayMiss ? Duration.ofSeconds(10) : TIME_LIMIT).toNanos();
-        while (!missing().isEmpty() && context.now() < deadline) {
+        long begun = context.now();
+        while (missing().keySet().stream()
+                .anyMatch(instance ->
+                        context.now() - begun < (mayMiss(instance) ? Duration.ofSeconds(10) : TIME_LIMIT).toNanos())) {
             store.leases()
                     .survey()
                     .layout()
@@ -131,12 +132,19 @@ final class QueueWorkload {
             context.throwIfViolated();
         }
         missing().forEach((instance, missing) -> {
-            if (missing < 0 || !mayMiss) {
+            if (missing < 0 || !mayMiss(instance)) {
                 context.violated(Invariant.LINES, instance + " lacks " + missing + " events after " + TIME_LIMIT);
             }
         });
         instances.values().forEach(this::checkOrder);
         context.throwIfViolated();
+    }
+
+    /** The log holds no record for an instance before it is registered, nor while its queue is detached. */
+    private boolean mayMiss(String instance) {
+        Options options = context.options();
+        return options.mayLose(Child.QUEUE)
+                || (options.has(Fault.RETENTION) && (instance.contains("/late-") || options.has(Fault.ATTACHMENTS)));
     }
 
     private void requeue(InstanceSpec instance) {
