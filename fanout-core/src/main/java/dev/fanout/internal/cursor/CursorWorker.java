@@ -117,6 +117,11 @@ public final class CursorWorker implements Worker, LogCache.CacheReader {
         handle.signal();
     }
 
+    /** Records that a backfill precedes the first step. */
+    public void expectBackfill() {
+        log.expectBackfill();
+    }
+
     /** Invalidates the cached state, which may be ahead of the store. The next step reloads it. */
     public void invalidate() {
         log.invalidate();

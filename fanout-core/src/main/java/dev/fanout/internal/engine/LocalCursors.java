@@ -73,6 +73,9 @@ final class LocalCursors<T> {
                         childRuntime,
                         context)
                 .createWorker(logCache, context.settings(), runnerReference);
+        if (node.layout().get().filling(child.attachment()).isPresent()) {
+            worker.expectBackfill();
+        }
         Worker delivery = withPeriodicWork(worker, childRuntime.periodicWork(), lease, child);
         WorkerRunner workerRunner = node.runner(
                 rebuilds.withBackfill(delivery, lease, child, childRuntime, context, runnerReference, node.layout()));

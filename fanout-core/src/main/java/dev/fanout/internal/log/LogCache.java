@@ -273,6 +273,10 @@ public final class LogCache {
         return one.event().id().equals(other.event().id()) && one.committedAt().equals(other.committedAt());
     }
 
+    synchronized boolean hasRecords(StreamPartition at) {
+        return !cachedPartition(at).batches.isEmpty();
+    }
+
     /** Returns the number of registered readers. */
     public int cursors() {
         return readers.size();

@@ -47,7 +47,9 @@ public final class PartitionReader {
     private volatile RecordSourceKind source;
     private @Nullable RecordId furthest;
     private @Nullable ReadAhead readAhead;
-    private volatile boolean started;
+
+    /** Whether the cache may hold records that retention removed before a backfill of this child could see them. */
+    private volatile boolean mayCacheRemoved;
 
     /** A read on another thread, with the value of {@link LogCache#clearCount} before it. */
     private record ReadAhead(long position, long clearCount, BackgroundCall<Log.Slab> call) {}
@@ -74,6 +76,7 @@ public final class PartitionReader {
         this.clock = cursorStoreAccess.clock();
         this.onRead = cursorStoreAccess.onRead();
         this.source = cursorStoreAccess.source();
+        this.mayCacheRemoved = source != RecordSourceKind.HISTORY && logCache.hasRecords(partition);
         this.replayedRecordMarker =
                 new ReplayedRecordMarker(cursorStoreAccess.cursors(), attachment, partition.partition());
     }
@@ -83,6 +86,11 @@ public final class PartitionReader {
         if (source != RecordSourceKind.HISTORY) {
             source = trusted ? RecordSourceKind.LOG : RecordSourceKind.UNMONITORED_LOG;
         }
+    }
+
+    /** Records that a backfill precedes the first read, and the cache fills meanwhile. */
+    public void expectBackfill() {
+        mayCacheRemoved = true;
     }
 
     /** Records that the cursor's state and the shared cache may be ahead of the store. Thread-safe. */
@@ -205,12 +213,11 @@ public final class PartitionReader {
      * backfill, possibly on another node, did not find them in the log and may have replayed later events already.
      */
     private boolean startsAtRemoved(long position) {
-        started = started
-                || source == RecordSourceKind.HISTORY
-                || logCache.cached(partition, position, 1).isEmpty()
-                || log.read(partition, position, 1, 1, Duration.ZERO).records().stream()
-                        .allMatch(stored -> stored.position() == position);
-        return !started;
+        mayCacheRemoved = mayCacheRemoved
+                && !logCache.cached(partition, position, 1).isEmpty()
+                && log.read(partition, position, 1, 1, Duration.ZERO).records().stream()
+                        .anyMatch(stored -> stored.position() > position);
+        return mayCacheRemoved;
     }
 
     private Log.Slab readThroughCache(long position, int limit, int bytes) {

@@ -26,6 +26,7 @@ class RetentionDuringRebuildTest extends VirtualScene {
     private final List<String> seen = new ArrayList<>();
     private final List<String> mailed = new ArrayList<>();
     private Fanout<MemoryTransaction> fanout;
+    private boolean resetFails;
 
     private final class Revenue implements Projection {
         @Override
@@ -36,6 +37,9 @@ class RetentionDuringRebuildTest extends VirtualScene {
 
         @Override
         public void reset() {
+            if (resetFails) {
+                throw new IllegalStateException("the store is down");
+            }
             seen.clear();
         }
     }
@@ -61,6 +65,25 @@ class RetentionDuringRebuildTest extends VirtualScene {
         time.pass(MINUTE);
 
         assertThat(mailed).containsExactly("price/1", "first/1", "price/2", "second/1");
+    }
+
+    /** The backfill starts with an empty cache, which then fills for another child. */
+    @Test
+    void records_that_are_cached_and_removed_during_the_backfill_are_reported() {
+        start(false);
+        send("price");
+        fanout.close();
+        start(false);
+        resetFails = true;
+        fanout.rebuilds().start(CHILD);
+        time.pass(MINUTE);
+        List.of("first", "price", "second").forEach(this::send);
+        removeAllButTheLastRecord();
+        resetFails = false;
+        time.pass(MINUTE.multipliedBy(5));
+
+        assertThat(seen).containsExactly("price/1 replayed", "price/2 replayed", "second/1");
+        assertThat(status().lost()).isEqualTo(2);
     }
 
     /** A node of 0.12 still removes such records. A cursor that finds them in its cache would deliver them too late. */
