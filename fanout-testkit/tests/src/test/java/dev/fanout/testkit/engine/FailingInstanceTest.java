@@ -3,6 +3,7 @@ package dev.fanout.testkit.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.ChildSpec;
 import dev.fanout.EntityRef;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Queue.State;
@@ -183,6 +184,7 @@ class FailingInstanceTest extends QueueScene {
 
     @Test
     void records_that_were_removed_while_an_instance_was_behind_are_counted_with_it() {
+        start(ChildSpec::dropBehind);
         queue.register(InstanceSpec.of("other").depthLimit(1));
         change("1", "2", "3", "4");
         time.pass(kept.plus(RETRIED));

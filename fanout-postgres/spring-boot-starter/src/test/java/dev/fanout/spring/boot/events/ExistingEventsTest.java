@@ -159,6 +159,7 @@ class ExistingEventsTest {
         TestPropertyValues.of(
                         "fanout.publish=" + publishMode(),
                         "fanout.reconcile-interval=20ms",
+                        "fanout.streams.click.history=7d",
                         "fanout.streams.click.partitions=1")
                 .applyTo(context);
         context.registerBean(DataSource.class, () -> pool);

@@ -29,7 +29,10 @@ class OrderUpgradeTest {
     void handlers_keep_their_default_streams_positions_and_failures(PostgresServer server) throws Exception {
         try (TestDatabase database = server.createDatabase()) {
             Dump.load(database, "orders");
-            List<String> streams = database.column(STREAMS);
+            // The upgrade ends the default window.
+            List<String> streams = database.column(STREAMS).stream()
+                    .map(stream -> stream.replace(" 7d", " all"))
+                    .toList();
 
             OrderApplication.runner(database.pool(12), false).run(context -> {
                 Fanout<?> fanout = context.getBean(Fanout.class);

@@ -51,7 +51,10 @@ class PaymentUpgradeTest {
             database.execute(ADOPT_DATABASE);
             assertThat(database.column(GATES_AHEAD)).containsOnly("book account", "print fanout-unordered");
             assertThat(database.column(CRASH_NOTES)).containsExactly("child/export/0 2");
-            List<String> streams = database.column(STREAMS);
+            // The upgrade ends the default window.
+            List<String> streams = database.column(STREAMS).stream()
+                    .map(stream -> stream.replace(" 7d", " all"))
+                    .toList();
 
             PaymentApplication.runner(database.pool(16), false).run(context -> {
                 Fanout<?> fanout = context.getBean(Fanout.class);
