@@ -71,7 +71,7 @@ class SpringReferenceTest {
 
     @Test
     void a_rebuild_resets_the_totals_and_fills_them_again() {
-        try (var application = start("reference/spring-handlers.md", Totals.class)) {
+        try (var application = start(null, Totals.class)) {
             publish(application, ADA, new OrderPlaced("9", "ada", 1));
             drain(application);
             database.execute("update total set cents = 5");
@@ -156,6 +156,32 @@ class SpringReferenceTest {
             TestTime.advance(Duration.ofHours(71), fanout);
             assertThat(remote.calls).isEmpty();
             TestTime.advance(Duration.ofHours(1), fanout);
+            assertThat(remote.calls).containsExactly("send ada");
+        }
+    }
+
+    @Test
+    void only_the_handler_that_declares_it_drops_behind() {
+        try (var application = start("reference/children.md", OrderStatistics.class, Confirmations.class)) {
+            publish(application, ADA);
+            drain(application);
+
+            assertThat(application.getBean(OrderStatistics.class).orders.sum()).isEqualTo(1);
+            assertThat(database.column("select child from fanout.attachment where drop_behind"))
+                    .containsExactly("statistics");
+            assertThat(database.column("select name from fanout.stream where retention = '14 days'"))
+                    .containsExactly("order");
+        }
+    }
+
+    @Test
+    void a_method_for_a_base_class_receives_a_subclass() {
+        try (var application = start(null, PaymentReceipts.class)) {
+            var payment = new PaymentReceipts.CardPayment();
+            payment.customer = "ada";
+            publish(application, payment);
+            drain(application);
+
             assertThat(remote.calls).containsExactly("send ada");
         }
     }

@@ -22,7 +22,7 @@ class Revenue {
 
     // snippet: revenue-handler
     @Transactional
-    @FanoutHandler(value = "revenue", fromHistory = true, strictOrder = true)
+    @FanoutHandler(value = "revenue", strictOrder = true)
     public void on(ProductSaved product) {
         jdbc.update("""
                 insert into product_category values (?, ?)

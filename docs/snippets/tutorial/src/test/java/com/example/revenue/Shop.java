@@ -44,7 +44,7 @@ final class Shop implements AutoCloseable {
     private final TestDatabase database;
     private final ConfigurableApplicationContext context;
 
-    /** Places 20 orders of 4 products, waits until the default window has pruned them, and deploys the model. */
+    /** Places 20 orders of 4 products, waits until a window of 7 days has pruned them, and deploys the model. */
     Shop(TestDatabase database) throws IOException {
         this.database = database;
         database.execute("""
@@ -86,6 +86,8 @@ final class Shop implements AutoCloseable {
                         "--spring.datasource.url=" + database.jdbcUrl(),
                         "--spring.datasource.username=" + database.user(),
                         "--spring.datasource.password=" + database.password(),
+                        "--fanout.streams.order.history=7d",
+                        "--fanout.streams.product.history=7d",
                         "--fanout.reconcile-interval=" + reconcileInterval);
     }
 

@@ -33,7 +33,7 @@ class Sales {
         events.publishEvent(customer);
     }
 
-    @FanoutHandler(value = "sales", strictOrder = true, fromHistory = true)
+    @FanoutHandler(value = "sales", strictOrder = true)
     void locate(Moved customer) {
         jdbc.update("""
                 insert into residence values (?, ?)
