@@ -78,6 +78,8 @@ final class Application implements AutoCloseable {
 
     final Receipts receipts = new Receipts();
 
+    final Refunds refunds = new Refunds();
+
     final HistoryPolicy history;
 
     final LimitedAttempts limited;
@@ -142,6 +144,11 @@ final class Application implements AutoCloseable {
     /** Returns the newest node. */
     Fanout<Connection> fanout() {
         return nodes.getLast();
+    }
+
+    /** Returns the number of the newest release, from 1. */
+    int release() {
+        return release;
     }
 
     /** Returns the revision of the events that the newest release appends. */
@@ -230,6 +237,7 @@ final class Application implements AutoCloseable {
         DocumentStream documents = catalog.declare(builder);
         AtomicReference<Fanout<Connection>> built = new AtomicReference<>();
         receipts.declare(builder, built::get);
+        refunds.declare(builder, release);
         Fanout<Connection> node = builder.build();
         built.set(node);
         nodes.add(node);

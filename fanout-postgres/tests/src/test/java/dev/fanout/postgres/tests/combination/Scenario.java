@@ -134,6 +134,16 @@ final class Scenario implements AutoCloseable {
             assertNoFalseAlarm();
             application.dropBehind.assertOthersLostNothing(fanout());
         }
+        // Every seed rolls the refunds back, and deploys them again.
+        while (application.release() <= Refunds.ROLLBACK) {
+            trace.add("ending release " + application.release());
+            application.finishRollout();
+            application.refunds.write(fanout(), application.release());
+            if (application.release() == Refunds.ROLLBACK) {
+                await("parked refund").until(() -> reports(fanout(), "filter_rollout"));
+            }
+            application.startRelease();
+        }
         trace.add("comparing");
         primary.deadlines.cancelAll(fanout());
         catchUp();
@@ -148,6 +158,7 @@ final class Scenario implements AutoCloseable {
         application.catalog.assertCopied(database);
         application.lists.assertWellFormed();
         application.receipts.assertIssuedOnce(database);
+        application.refunds.assertNoneLost();
         trace.add("auditing");
         long pass = fanout().audits().run(Application.AUDITED);
         await("audit")
@@ -199,6 +210,7 @@ final class Scenario implements AutoCloseable {
 
     private void write() throws Exception {
         application.catalog.write(fanout());
+        application.refunds.write(fanout(), application.release());
         application.joins.write(fanout(), joinsRandom);
         for (int i = random.nextInt(12); i > 0; i--) {
             EntityRef entity = pick(Primary.ENTITIES);
@@ -494,6 +506,11 @@ final class Scenario implements AutoCloseable {
             }
         }
         return open;
+    }
+
+    private static boolean reports(Fanout<?> fanout, String kind) {
+        return fanout.inspect().problems(fanout.status()).stream()
+                .anyMatch(problem -> problem.kind().equals(kind));
     }
 
     private static boolean reports(Status status, String kind, String child) {
