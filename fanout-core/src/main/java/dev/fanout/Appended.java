@@ -48,7 +48,7 @@ public record Appended(EntityRef entity, List<Id> events, Set<String> streams, b
      * {@link Applied#FILTERED} at once.
      *
      * @return whether the append was ignored
-     * @since 0.13
+     * @since 0.13.0
      */
     public boolean ignored() {
         return version() == 0;

@@ -45,7 +45,7 @@ public interface Codec {
      * @return a new codec
      * @throws IllegalArgumentException if the argument is not a Jackson mapper for JSON
      * @throws StartRefusedException if the mapper wraps or unwraps root values; the message names the codecs to use instead
-     * @since 0.13
+     * @since 0.13.0
      */
     static Codec basedOn(Object mapper) {
         return basedOn(mapper, true);
@@ -57,7 +57,7 @@ public interface Codec {
      * @param mapper a Jackson mapper for JSON
      * @param keepOffsets false to follow {@code ADJUST_DATES_TO_CONTEXT_TIME_ZONE} even if the mapper has no time zone
      * @return a new codec
-     * @since 0.13
+     * @since 0.13.0
      */
     static Codec basedOn(Object mapper, boolean keepOffsets) {
         return Codecs.basedOn(mapper, keepOffsets);
@@ -153,7 +153,7 @@ public interface Codec {
      * @param value the upcaster's result
      * @return one JSON document
      * @throws CodecException if the result cannot be written
-     * @since 0.13
+     * @since 0.13.0
      */
     default String encodeUpcast(Object value) {
         return Codecs.encodeUpcast(this, value);

@@ -168,7 +168,7 @@ public interface Appends<T> {
      * @param tx the application's open transaction
      * @param attachment the attachment that is replaying events
      * @param appends the number of appends
-     * @since 0.13
+     * @since 0.13.0
      */
     void countIgnored(T tx, Layout.Attachment attachment, int appends);
 

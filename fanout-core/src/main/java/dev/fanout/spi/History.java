@@ -197,7 +197,7 @@ public interface History {
      *
      * @param first the lowest version
      * @param last the highest version
-     * @since 0.13
+     * @since 0.13.0
      */
     record Versions(long first, long last) {}
 
@@ -208,7 +208,7 @@ public interface History {
      * @param rebuild the rebuild
      * @param partition the partition that is backfilled; the result may include the entities of others
      * @return the versions, by entity number; empty if the rebuild repeats side effects or fills a new generation
-     * @since 0.13
+     * @since 0.13.0
      */
     Map<Long, Versions> parkedBefore(Rebuilding rebuild, int partition);
 

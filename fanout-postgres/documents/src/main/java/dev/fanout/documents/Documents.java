@@ -519,6 +519,7 @@ public final class Documents {
         UnaryOperator<StreamSpec> temporary =
                 s -> s.retention(CHANGES_RETENTION).history(HistoryPolicy.window(CHANGES_RETENTION));
         builder.stream(name(), s -> definition.stream.apply(s.entities(name()).history(HistoryPolicy.latest())));
+        definition.partialChildren.forEach(EngineAccess.of(builder)::declineHistory);
         builder.auditSource(name(), new DeclaredAuditSource(context));
         builder.stream(definition.changesStream(), temporary);
         builder.stream(definition.refreshesStream(), temporary);

@@ -12,6 +12,7 @@ import dev.fanout.Filter;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.postgres.PostgresStore;
+import dev.fanout.spi.internal.engine.EngineAccess;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
@@ -164,6 +165,22 @@ class DocumentChildrenTest {
                 assertThat(next.fanout.rebuilds().latest("tail")).isEmpty();
                 assertThat(sink.ids).isEmpty();
             }
+        }
+    }
+
+    /** The starter implies the history for a child that can be rebuilt. */
+    @Test
+    void a_partial_child_gets_no_implied_history() {
+        try (Node previous = start(ITEMS, b -> b)) {
+            previous.applied();
+        }
+        Sink sink = new Sink();
+        try (Node next = start(ITEMS.partialChildren("tail"), b -> {
+            EngineAccess.of(b).impliedHistory("tail");
+            return b.child("tail", c -> c.of("item").selfGated(sink));
+        })) {
+            assertApplied(next, "tail");
+            assertThat(sink.ids).isEmpty();
         }
     }
 

@@ -62,6 +62,9 @@ public final class EngineAccess {
         /** Lets a projection that declares no start receive the history when it is first attached. */
         void impliedHistory(String child);
 
+        /** Overrides {@link #impliedHistory}, before or after that call, for a child that the application wants at the tail. */
+        void declineHistory(String child);
+
         /** Adds a step that runs when the engine is built, before the declarations are validated. */
         void beforeBuild(Completion completion);
 
