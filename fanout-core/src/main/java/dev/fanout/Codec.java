@@ -31,11 +31,13 @@ public interface Codec {
      * lose values. The Spring Boot starter uses it for the application's mapper. The mapper is not modified.
      *
      * <ul>
-     *   <li>It ignores the inclusion that the mapper has by default or in a config override.
+     *   <li>It ignores the inclusion that the mapper has by default or in a config override. If the default omits nulls, it
+     *       still omits the null of a setter or field that is null in a new instance, because that null arrives unchanged.
      *   <li>It writes empty arrays, and the nulls in maps and trees. It reads nulls even if the mapper skips or rejects
      *       them by default.
      *   <li>{@code NON_EMPTY}, {@code NON_DEFAULT} and {@code NON_ABSENT} in an annotation or a mix-in omit only nulls, as
-     *       {@code NON_NULL} does. An omitted null arrives as the field's initial value.
+     *       {@code NON_NULL} does. An omitted null arrives as the field's initial value. {@code NON_ABSENT} also omits
+     *       an empty {@code Optional} of a record or a creator, which arrives empty.
      *   <li>A {@code CUSTOM} filter applies wherever it is set, because it may hide a secret.
      * </ul>
      *

@@ -7,6 +7,8 @@ import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +20,16 @@ final class Inclusions {
 
     private Inclusions() {}
 
-    /** Replaces the inclusion of a mapper or of a config override with one that omits nothing. */
+    /**
+     * Replaces a mapper's default inclusion with one that omits at most the nulls of properties. A null that is omitted
+     * by default must still be written unless {@link #startsNull} holds.
+     */
+    static JsonInclude.Value byDefault(JsonInclude.Value inclusion) {
+        JsonInclude.Value all = replace(inclusion, Include.USE_DEFAULTS);
+        return omits(inclusion.getValueInclusion()) ? all.withValueInclusion(Include.NON_NULL) : all;
+    }
+
+    /** Replaces the inclusion of a config override with one that omits nothing. */
     static JsonInclude.@Nullable Value configured(JsonInclude.@Nullable Value inclusion) {
         return inclusion == null ? null : replace(inclusion, Include.USE_DEFAULTS);
     }
@@ -47,6 +58,35 @@ final class Inclusions {
      */
     static boolean comparesWithNewInstance(@Nullable JsonInclude annotation) {
         return annotation != null && annotation.value() == Include.NON_DEFAULT;
+    }
+
+    /**
+     * Returns whether a member is known to be null in a new instance. An omitted null then arrives unchanged, whereas a
+     * setter may reject a written null, and an {@code Optional} reads it as empty.
+     */
+    static boolean startsNull(@Nullable Object initial, UnaryOperator<@Nullable Object> getter) {
+        return initial != null && orNull(() -> getter.apply(initial) == null ? initial : null) != null;
+    }
+
+    /** Calls a constructor or a getter that the application may not expect to run without data. */
+    static @Nullable Object orNull(Supplier<@Nullable Object> call) {
+        try {
+            return call.get();
+        } catch (RuntimeException unknown) {
+            return null;
+        }
+    }
+
+    /**
+     * Returns whether {@code NON_ABSENT} applies to a creator's parameter. Jackson passes an empty value for a missing
+     * {@code Optional}, {@code OptionalInt} and the like, but null for a missing {@code AtomicReference}.
+     */
+    static boolean omitsAbsent(@Nullable JsonInclude ofProperty, @Nullable JsonInclude ofClass, Class<?> type) {
+        JsonInclude annotation =
+                ofProperty == null || ofProperty.value() == Include.USE_DEFAULTS ? ofClass : ofProperty;
+        return annotation != null
+                && annotation.value() == Include.NON_ABSENT
+                && type.getName().startsWith(Optional.class.getName());
     }
 
     /** Lets a mapper read the nulls that it writes. {@code AS_EMPTY} stays: stored payloads may lack empty values. */

@@ -2,16 +2,19 @@
 package dev.fanout.internal.json;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.databind.AnnotationIntrospector;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationConfig;
 import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.cfg.MutableConfigOverride;
 import com.fasterxml.jackson.databind.introspect.Annotated;
 import com.fasterxml.jackson.databind.introspect.AnnotationIntrospectorPair;
+import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
@@ -23,6 +26,7 @@ import java.lang.reflect.Type;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Applies {@link Inclusions} to a copy of a Jackson 2 mapper, and turns off the features that drop values. */
 final class Jackson2InclusionModule extends SimpleModule {
@@ -40,7 +44,7 @@ final class Jackson2InclusionModule extends SimpleModule {
         SerializationConfig config = copy.getSerializationConfig();
         Consumer<Class<?>> overrides = type -> resetOverride(config, type);
         copy.setConfig(config.with(new Annotations(config.getAnnotationIntrospector(), overrides)))
-                .setDefaultPropertyInclusion(Inclusions.configured(config.getDefaultPropertyInclusion()))
+                .setDefaultPropertyInclusion(Inclusions.byDefault(config.getDefaultPropertyInclusion()))
                 .setDefaultSetterInfo(Inclusions.readingNulls(config.getDefaultSetterInfo()))
                 .enable(SerializationFeature.WRITE_EMPTY_JSON_ARRAYS, SerializationFeature.WRITE_NULL_MAP_VALUES)
                 .configure(JsonNodeFeature.WRITE_NULL_PROPERTIES, true)
@@ -86,7 +90,7 @@ final class Jackson2InclusionModule extends SimpleModule {
         }
     }
 
-    /** Implements {@link Inclusions#comparesWithNewInstance}. */
+    /** Decides for each property what depends on the value that it has when the JSON lacks it. */
     private static final class InitialValues extends BeanSerializerModifier {
 
         private static final long serialVersionUID = 1L;
@@ -94,20 +98,68 @@ final class Jackson2InclusionModule extends SimpleModule {
         @Override
         public List<BeanPropertyWriter> changeProperties(
                 SerializationConfig config, BeanDescription bean, List<BeanPropertyWriter> properties) {
-            Object initial = Inclusions.comparesWithNewInstance(
-                            bean.getClassAnnotations().get(JsonInclude.class))
-                    ? bean.instantiateBean(config.canOverrideAccessModifiers())
+            JsonInclude ofClass = bean.getClassAnnotations().get(JsonInclude.class);
+            boolean compares = Inclusions.comparesWithNewInstance(ofClass);
+            boolean byDefault = config.getDefaultPropertyInclusion().getValueInclusion() == Include.NON_NULL
+                    && bean.findPropertyInclusion(JsonInclude.Value.empty()).getValueInclusion()
+                            == Include.USE_DEFAULTS;
+            Object initial = compares || (byDefault && usesDefaultConstructor(bean))
+                    ? Inclusions.orNull(() -> bean.instantiateBean(config.canOverrideAccessModifiers()))
                     : null;
-            for (BeanPropertyWriter property : properties) {
-                if (initial != null
-                        && !property.isVirtual()
-                        && !property.hasNullSerializer()
-                        && property.getAnnotation(JsonInclude.class) == null
-                        && property.getMember().getValue(initial) != null) {
-                    property.assignNullSerializer(NullSerializer.instance);
+            for (int i = 0; i < properties.size(); i++) {
+                BeanPropertyWriter property = properties.get(i);
+                BeanPropertyDefinition definition = definition(bean, property);
+                if (definition == null || !property.willSuppressNulls() || property.hasNullSerializer()) {
+                    continue;
+                }
+                JsonInclude own = property.getAnnotation(JsonInclude.class);
+                if (byDefault && definition.findInclusion().getValueInclusion() == Include.USE_DEFAULTS) {
+                    if (!definition.couldDeserialize()
+                            || !Inclusions.startsNull(initial, property.getMember()::getValue)) {
+                        property.assignNullSerializer(NullSerializer.instance);
+                    }
+                } else if (compares && initial != null && own == null) {
+                    if (!Inclusions.startsNull(initial, property.getMember()::getValue)) {
+                        property.assignNullSerializer(NullSerializer.instance);
+                    }
+                } else if (definition.hasConstructorParameter()
+                        && !property.isRequired()
+                        && !property.isUnwrapping()
+                        && Inclusions.omitsAbsent(
+                                own, ofClass, property.getType().getRawClass())) {
+                    properties.set(i, omittingAbsent(bean, definition, property));
                 }
             }
             return properties;
+        }
+
+        /** A creator, a builder or a deserializer may start from other values than the default constructor. */
+        private static boolean usesDefaultConstructor(BeanDescription bean) {
+            return !bean.getClassAnnotations().has(JsonDeserialize.class)
+                    && bean.findProperties().stream().noneMatch(BeanPropertyDefinition::hasConstructorParameter);
+        }
+
+        private static @Nullable BeanPropertyDefinition definition(BeanDescription bean, BeanPropertyWriter property) {
+            return bean.findProperties().stream()
+                    .filter(definition ->
+                            !property.isVirtual() && property.getMember().equals(definition.getAccessor()))
+                    .findAny()
+                    .orElse(null);
+        }
+
+        private static BeanPropertyWriter omittingAbsent(
+                BeanDescription bean, BeanPropertyDefinition definition, BeanPropertyWriter property) {
+            return new BeanPropertyWriter(
+                    definition,
+                    property.getMember(),
+                    bean.getClassAnnotations(),
+                    property.getType(),
+                    property.getSerializer(),
+                    property.getTypeSerializer(),
+                    property.getSerializationType(),
+                    /* suppressNulls= */ true,
+                    BeanPropertyWriter.MARKER_FOR_EMPTY,
+                    property.getViews());
         }
     }
 }

@@ -2,6 +2,7 @@
 package dev.fanout.internal.json;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import java.lang.reflect.Type;
 import java.util.List;
 import java.util.Map;
@@ -14,12 +15,14 @@ import tools.jackson.databind.JavaType;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.SerializationConfig;
 import tools.jackson.databind.SerializationFeature;
+import tools.jackson.databind.annotation.JsonDeserialize;
 import tools.jackson.databind.cfg.JsonNodeFeature;
 import tools.jackson.databind.cfg.MapperBuilder;
 import tools.jackson.databind.cfg.MapperConfig;
 import tools.jackson.databind.cfg.MutableConfigOverride;
 import tools.jackson.databind.introspect.Annotated;
 import tools.jackson.databind.introspect.AnnotationIntrospectorPair;
+import tools.jackson.databind.introspect.BeanPropertyDefinition;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.ser.BeanPropertyWriter;
 import tools.jackson.databind.ser.ValueSerializerModifier;
@@ -53,7 +56,7 @@ final class Jackson3InclusionModule extends SimpleModule {
             }
         };
         copy.annotationIntrospector(new Annotations(copy.annotationIntrospector(), overrides))
-                .changeDefaultPropertyInclusion(Inclusions::configured)
+                .changeDefaultPropertyInclusion(Inclusions::byDefault)
                 .changeDefaultNullHandling(Inclusions::readingNulls)
                 .enable(SerializationFeature.WRITE_EMPTY_JSON_ARRAYS)
                 .enable(JsonNodeFeature.WRITE_NULL_PROPERTIES, JsonNodeFeature.READ_NULL_PROPERTIES);
@@ -98,28 +101,78 @@ final class Jackson3InclusionModule extends SimpleModule {
         }
     }
 
-    /** Implements {@link Inclusions#comparesWithNewInstance}. */
+    /** Decides for each property what depends on the value that it has when the JSON lacks it. */
     private static final class InitialValues extends ValueSerializerModifier {
 
         private static final long serialVersionUID = 1L;
 
         @Override
         public List<BeanPropertyWriter> changeProperties(
-                SerializationConfig config, BeanDescription.Supplier bean, List<BeanPropertyWriter> properties) {
-            Object initial = Inclusions.comparesWithNewInstance(
-                            bean.getClassAnnotations().get(JsonInclude.class))
-                    ? bean.get().instantiateBean(config.canOverrideAccessModifiers())
+                SerializationConfig config, BeanDescription.Supplier supplier, List<BeanPropertyWriter> properties) {
+            BeanDescription bean = supplier.get();
+            JsonInclude ofClass = bean.getClassAnnotations().get(JsonInclude.class);
+            boolean compares = Inclusions.comparesWithNewInstance(ofClass);
+            boolean byDefault = config.getDefaultPropertyInclusion().getValueInclusion() == Include.NON_NULL
+                    && bean.findPropertyInclusion(JsonInclude.Value.empty()).getValueInclusion()
+                            == Include.USE_DEFAULTS;
+            Object initial = compares || (byDefault && usesDefaultConstructor(bean))
+                    ? Inclusions.orNull(() -> bean.instantiateBean(config.canOverrideAccessModifiers()))
                     : null;
-            for (BeanPropertyWriter property : properties) {
-                if (initial != null
-                        && !property.isVirtual()
-                        && !property.hasNullSerializer()
-                        && property.getAnnotation(JsonInclude.class) == null
-                        && property.getMember().getValue(initial) != null) {
-                    property.assignNullSerializer(NullSerializer.instance);
+            for (int i = 0; i < properties.size(); i++) {
+                BeanPropertyWriter property = properties.get(i);
+                BeanPropertyDefinition definition = definition(bean, property);
+                if (definition == null || !property.willSuppressNulls() || property.hasNullSerializer()) {
+                    continue;
+                }
+                JsonInclude own = property.getAnnotation(JsonInclude.class);
+                if (byDefault && definition.findInclusion().getValueInclusion() == Include.USE_DEFAULTS) {
+                    if (!definition.couldDeserialize()
+                            || !Inclusions.startsNull(initial, property.getMember()::getValue)) {
+                        property.assignNullSerializer(NullSerializer.instance);
+                    }
+                } else if (compares && initial != null && own == null) {
+                    if (!Inclusions.startsNull(initial, property.getMember()::getValue)) {
+                        property.assignNullSerializer(NullSerializer.instance);
+                    }
+                } else if (definition.hasConstructorParameter()
+                        && !property.isRequired()
+                        && !property.isUnwrapping()
+                        && Inclusions.omitsAbsent(
+                                own, ofClass, property.getType().getRawClass())) {
+                    properties.set(i, omittingAbsent(bean, definition, property));
                 }
             }
             return properties;
+        }
+
+        /** A creator, a builder or a deserializer may start from other values than the default constructor. */
+        private static boolean usesDefaultConstructor(BeanDescription bean) {
+            return !bean.getClassAnnotations().has(JsonDeserialize.class)
+                    && bean.findProperties().stream().noneMatch(BeanPropertyDefinition::hasConstructorParameter);
+        }
+
+        private static @Nullable BeanPropertyDefinition definition(BeanDescription bean, BeanPropertyWriter property) {
+            return bean.findProperties().stream()
+                    .filter(definition ->
+                            !property.isVirtual() && property.getMember().equals(definition.getAccessor()))
+                    .findAny()
+                    .orElse(null);
+        }
+
+        @SuppressWarnings("deprecation") // Later versions each add a parameter to this constructor.
+        private static BeanPropertyWriter omittingAbsent(
+                BeanDescription bean, BeanPropertyDefinition definition, BeanPropertyWriter property) {
+            return new BeanPropertyWriter(
+                    definition,
+                    property.getMember(),
+                    bean.getClassAnnotations(),
+                    property.getType(),
+                    property.getSerializer(),
+                    property.getTypeSerializer(),
+                    property.getSerializationType(),
+                    /* suppressNulls= */ true,
+                    BeanPropertyWriter.MARKER_FOR_EMPTY,
+                    property.getViews());
         }
     }
 }

@@ -9,8 +9,10 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_EMPTY;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
@@ -113,6 +115,88 @@ class InclusionTest {
             @JsonInclude(value = NON_EMPTY, content = CUSTOM, contentFilter = Secret.class)
             AtomicReference<String> c) {}
 
+    public static class Patch {
+        public AtomicReference<String> nick;
+
+        @JsonSetter(nulls = Nulls.FAIL)
+        public String note;
+
+        private List<String> tags;
+
+        public List<String> getTags() {
+            return tags;
+        }
+
+        public void setTags(List<String> tags) {
+            this.tags = List.copyOf(tags);
+        }
+    }
+
+    public static class NotedPatch extends Patch {
+        public NotedPatch() {
+            note = "initial";
+        }
+    }
+
+    public static class Created {
+        public String note;
+
+        public Created() {}
+
+        @JsonCreator
+        public Created(@JsonProperty("id") String id) {
+            note = "initial";
+        }
+
+        public String getId() {
+            return "1";
+        }
+    }
+
+    public static class Unconstructable {
+        public String note;
+
+        public Unconstructable() {
+            throw new UnsupportedOperationException();
+        }
+
+        Unconstructable(String note, int unused) {
+            this.note = note;
+        }
+    }
+
+    record Marked(@JsonInclude(NON_NULL) String a, String b) {}
+
+    @ParameterizedTest
+    @EnumSource(names = {"NON_NULL", "NON_ABSENT", "NON_EMPTY", "NON_DEFAULT"})
+    void the_default_inclusion_still_omits_a_null_that_a_new_instance_has(Include include) {
+        Codec codec = Codec.basedOn(mapper(JsonInclude.Value.construct(include, include)));
+        Patch cleared = new Patch();
+        cleared.nick = new AtomicReference<>();
+        cleared.setTags(List.of());
+
+        assertThat(codec.encode(new Patch())).isEqualTo("{}");
+        for (Patch patch : List.of(new Patch(), cleared)) {
+            assertThat(codec.decode(codec.encode(patch), Patch.class))
+                    .usingRecursiveComparison()
+                    .isEqualTo(patch);
+        }
+    }
+
+    @Test
+    void every_other_null_is_written() {
+        Codec codec = Codec.basedOn(mapper(SPARSE));
+        Patch patch = new NotedPatch();
+        patch.note = null;
+        Created created = new Created();
+
+        assertThat(codec.encode(patch)).isEqualTo("{\"note\":null}");
+        assertThat(codec.decode(codec.encode(created), Created.class).note).isNull();
+        assertThat(codec.encode(new Unconstructable(null, 0))).isEqualTo("{\"note\":null}");
+        assertThat(codec.encode(new Marked(null, null))).isEqualTo("{\"b\":null}");
+        assertThat(defaultCodec().encode(cleared(new User()))).isEqualTo(CLEARED);
+    }
+
     @ParameterizedTest
     @EnumSource(names = {"NON_NULL", "NON_ABSENT", "NON_EMPTY", "NON_DEFAULT"})
     void the_default_inclusion_is_ignored(Include include) {
@@ -121,7 +205,7 @@ class InclusionTest {
         User withoutRoles = new User();
         withoutRoles.roles = null;
 
-        assertKept(mapper, cleared(new User()), CLEARED);
+        assertThat(codec.encode(cleared(new User()))).isEqualTo(CLEARED_WITHOUT_NULL);
         assertKept(mapper, Collections.singletonMap("a", null), "{\"a\":null}");
         assertThat(codec.encode(new Attributes(Map.of("a", "")))).isEqualTo("{\"values\":{\"a\":\"\"}}");
         assertThat(codec.decode(codec.encode(withoutRoles), User.class).roles).isNull();
@@ -157,7 +241,7 @@ class InclusionTest {
                     }
                 }));
 
-        assertKept(mapper, cleared(new User()), CLEARED);
+        assertKept(mapper, cleared(new User()), jackson == 2 ? CLEARED : CLEARED_WITHOUT_NULL);
     }
 
     @Test

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.handlers;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 import static dev.fanout.spring.boot.internal.handlers.Applications.TIMEOUT;
 import static dev.fanout.spring.boot.internal.handlers.Applications.append;
 import static dev.fanout.spring.boot.internal.handlers.Applications.deliver;
 import static dev.fanout.spring.boot.internal.handlers.Applications.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.fanout.Append;
 import dev.fanout.Codec;
 import dev.fanout.StartRefusedException;
@@ -22,6 +26,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
@@ -57,6 +63,27 @@ class MapperSettingsTest {
 
     record Placed(String item, List<String> notes) {}
 
+    @JsonInclude(NON_ABSENT)
+    record Absent(Optional<String> coupon, OptionalInt count, Optional<String> text) {}
+
+    public static class AbsentMembers {
+        @JsonInclude(NON_ABSENT)
+        public final Optional<String> created;
+
+        @JsonInclude(NON_ABSENT)
+        public Optional<String> set = Optional.of("initial");
+
+        @JsonCreator
+        public AbsentMembers(@JsonProperty("created") Optional<String> created) {
+            this.created = created;
+        }
+    }
+
+    public static class Patch {
+        public Optional<String> kept;
+        public Optional<String> cleared;
+    }
+
     @FanoutProjection(name = "view", stream = "orders", fromHistory = true)
     static class View {
         final List<Placed> seen = new CopyOnWriteArrayList<>();
@@ -84,6 +111,29 @@ class MapperSettingsTest {
 
             assertThat(context.getBean(View.class).seen).containsExactly(new Placed(null, null), empty);
         });
+    }
+
+    @Test
+    void an_optional_is_omitted_only_if_it_arrives_unchanged() {
+        AbsentMembers members = new AbsentMembers(Optional.empty());
+        members.set = Optional.empty();
+        Patch patch = new Patch();
+        patch.cleared = Optional.empty();
+        Map<Object, String> written = Map.of(
+                new Absent(Optional.empty(), OptionalInt.empty(), Optional.of("")),
+                "{\"text\":\"\"}",
+                members,
+                "{\"set\":null}",
+                patch,
+                "{\"cleared\":null}");
+
+        runner().run(context -> written.forEach((payload, json) -> {
+            Codec codec = context.getBean(Codec.class);
+            Object received = codec.decode(json, payload.getClass());
+
+            assertThat(codec.encode(payload)).isEqualTo(json);
+            assertThat(received).usingRecursiveComparison().isEqualTo(payload);
+        }));
     }
 
     @ParameterizedTest
