@@ -26,6 +26,7 @@ final class ProbeSeverities {
             "lost_records",
             "needs_rebuild",
             "parked_events",
+            "filter_rollout",
             "dead_queue_items",
             "queue_lost_records",
             "queue_filter_failing");

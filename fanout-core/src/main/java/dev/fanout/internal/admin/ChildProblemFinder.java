@@ -22,6 +22,7 @@ import dev.fanout.internal.ratelimit.ThrottledChildren;
 import dev.fanout.internal.rebuild.RebuildCoordinator;
 import dev.fanout.internal.topology.Announcements;
 import dev.fanout.internal.topology.StrictOrderValidator;
+import dev.fanout.spi.History;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Leases.Node;
@@ -374,6 +375,7 @@ final class ChildProblemFinder {
                 .filter(other -> other.stream() == old.stream() && other.no() > old.no())
                 .map(Attachment::child)
                 .filter(name -> live.stream().anyMatch(node -> Announcements.canRun(node, name)))
+                .filter(name -> lastEntityAtStart(name) > lastEntityAtStart(old.child()))
                 .map(name -> "`fanout detach " + name + "` if it is now called " + name)
                 .collect(Collectors.joining(", or "));
         // A detached queue keeps its instances, and with them its name.
@@ -391,6 +393,14 @@ final class ChildProblemFinder {
                 + " Only if it is obsolete or was replaced, run `fanout detach "
                 + old.declared() + "`, which drops " + count(child.sum(Status.Child::pending), "unread event")
                 + (parked == 0 ? "" : " and " + count(parked, "parked event")) + ".";
+    }
+
+    /** Children of one release have the same value, and neither can be the other's new name. */
+    private long lastEntityAtStart(String child) {
+        return store.history()
+                .beginning(child)
+                .map(History.Beginning::lastEntity)
+                .orElse(0L);
     }
 
     /** Finds a hanging call beside which other entities are delivered, so that its failure is not current. */

@@ -7,8 +7,10 @@ import dev.fanout.Queue;
 import dev.fanout.Queue.State;
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
+import dev.fanout.internal.topology.Announcements;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Leases.Node;
 import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
@@ -18,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
@@ -28,9 +31,11 @@ final class PendingLossFinder {
 
     private final Store<?> store;
     private final Layout layout;
+    private final List<Node> live;
     private final Map<StreamPartition, Long> firstPositions = new HashMap<>();
 
-    PendingLossFinder(Store<?> store, Layout layout) {
+    PendingLossFinder(Store<?> store, Layout layout, List<Node> live) {
+        this.live = live;
         this.store = store;
         this.layout = layout;
     }
@@ -52,7 +57,10 @@ final class PendingLossFinder {
                         name + " has lost events",
                         "retention removed " + count(lost, "event") + " before the child read them",
                         (child.paused() ? "Run `fanout resume " + name + "`" : "Let the child run again")
-                                + ", and then run `fanout rebuild " + name + "`."));
+                                + ", and then "
+                                + (canRebuild(child)
+                                        ? "run `fanout rebuild " + name + "`."
+                                        : "accept the loss with `fanout resolve lost_records " + name + "`.")));
     }
 
     Optional<Problem> find(Queue.Statistics queue, Duration late) {
@@ -65,6 +73,11 @@ final class PendingLossFinder {
                         "retention removed records that a full or failing instance has not read",
                         "Run `fanout queue depths " + name
                                 + "`. Let the instance catch up, and repair what its consumer missed."));
+    }
+
+    private boolean canRebuild(Attachment child) {
+        return !Set.of("STREAM", "QUEUE").contains(child.kind())
+                && live.stream().noneMatch(node -> Announcements.lacksReset(node, child.child()));
     }
 
     private boolean hasOvertakenInstance(Attachment queue) {

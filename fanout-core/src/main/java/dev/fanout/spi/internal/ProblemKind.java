@@ -124,7 +124,7 @@ public enum ProblemKind {
             Remedy: Define a [`DeliveryContext`](tenants.md#set-the-tenant-around-a-delivery) bean."""),
     LOST_RECORDS(Rule.ERROR_BUT_HEALTHY, """
             The store lacks events, because they expired under `dropBehind` or were deleted before the child read them.
-            Remedy: Run `fanout rebuild CHILD`."""),
+            Remedy: Run `fanout rebuild CHILD`. Without a reset, let the child run, and accept the loss with `fanout resolve`."""),
     NEEDS_REBUILD(Rule.ERROR_BUT_HEALTHY, """
             The store is incomplete or wrong, [for example](rebuild.md#when-a-child-needs-a-rebuild) after a
             database restore.
@@ -378,7 +378,7 @@ public enum ProblemKind {
             The sink's TLS connection does not verify the host name, and may trust any certificate.
             Remedy: [Verify the certificate and the host name](rabbitmq.md#tls-and-credentials)."""),
     FILTER_ROLLOUT(Rule.ERROR_BUT_HEALTHY, """
-            A child has parked events that only [a rolled-back release accepts](changing-streams.md#change-a-filter), or it
+            A child has parked events that only [a rolled-back release accepts](changing-streams.md#roll-back-a-filter), or it
             has filtered those of a second service that used its name.
             Remedy: Deploy a release that accepts them, and fanout requeues them. `fanout resolve` drops them."""),
     NAME_CONFLICT(Rule.ERROR_BUT_HEALTHY, """

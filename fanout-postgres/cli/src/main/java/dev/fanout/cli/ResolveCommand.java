@@ -52,7 +52,8 @@ final class ResolveCommand implements Action {
                     "there is no problem " + name,
                     "Pass the diagnosis and the subject from: " + session.command("status --json"));
         }
-        confirmation.require(session, "accept " + name + " without repairing any data");
+        String drops = kind.equals("filter_rollout") ? ", and drop the events that wait for the other release" : "";
+        confirmation.require(session, "accept " + name + " without repairing any data" + drops);
         subjects.forEach(one -> fanout.resolve(kind, one));
         Optional<Problem> remaining = find(fanout).stream()
                 .filter(problem -> subjects.contains(problem.subject()))

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import dev.fanout.Append;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
+import dev.fanout.Filter;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.Status;
@@ -116,6 +117,21 @@ class SeveritySurfacesTest {
     }
 
     @Test
+    void the_events_of_a_rollback_are_an_error_until_the_operator_drops_them() throws Exception {
+        withSearch(Filter.type("Renamed")).build().close();
+        withSearch(Filter.type("Renamed", "Changed")).build().close();
+        open(withSearch(Filter.type("Renamed"))).start();
+        fanout.inTransaction(tx -> fanout.append(tx, changed()));
+        until(() -> kinds().equals(List.of("filter_rollout")));
+
+        assertThat(run("status").exits(1).out()).startsWith("CRITICAL: search has parked the events of 1 entity");
+        assertThat(run("resolve filter_rollout search").exits(5).err()).contains("drop the events");
+
+        run("resolve filter_rollout search --yes").exits(0);
+        until(() -> kinds().isEmpty() && fanout.children().parked("search").isEmpty());
+    }
+
+    @Test
     void a_timer_that_cannot_fire_is_an_error_until_it_is_cancelled() throws Exception {
         try (Fanout<Connection> earlier =
                 builder().stream("legacy", s -> s.entities("other")).build()) {
@@ -205,6 +221,10 @@ class SeveritySurfacesTest {
         fanout = builder.build();
         metrics.bind(fanout, registry);
         return fanout;
+    }
+
+    private FanoutBuilder<Connection> withSearch(Filter filter) {
+        return builder().child("search", c -> c.of("assets").filter(filter).projection(event -> Outcome.applied()));
     }
 
     private FanoutBuilder<Connection> withSearch() {

@@ -109,6 +109,23 @@ abstract class UnreadRecordsScenarios<T> {
     }
 
     @Test
+    void the_remedy_for_a_loss_needs_no_reset() throws Exception {
+        Fanout<T> node = start(
+                shop().child("clicks", child -> child.of("orders").dropBehind().projection(event -> Outcome.applied())),
+                "clicks");
+        append(node, TWENTY);
+        passEightDays(node);
+
+        assertThat(remedy(node, "lost_records"))
+                .contains("fanout resume clicks", "fanout resolve lost_records clicks")
+                .doesNotContain("rebuild");
+        node.children().resume("clicks");
+        eventually(() -> assertThat(lost(node)).isEqualTo(19));
+        node.resolve("lost_records", "clicks");
+        eventually(() -> assertThat(kinds(node)).isEmpty());
+    }
+
+    @Test
     void a_child_with_drop_behind_loses_nothing_that_another_child_holds() throws Exception {
         Fanout<T> node = start(
                 withMail(ChildSpec::dropBehind)
@@ -125,13 +142,15 @@ abstract class UnreadRecordsScenarios<T> {
 
     @Test
     void a_removed_child_holds_the_log_until_it_is_detached() throws Exception {
-        start(withMail(child -> child)).close();
-        Fanout<T> node = start(shop());
+        UnaryOperator<ChildSpec<T>> tags = child -> child.of("orders").projection(new Recorder());
+        start(withMail(child -> child).child("tags", tags)).close();
+        Fanout<T> node = start(shop().child("tags", tags));
         append(node, TWENTY);
         passEightDays(node);
 
         assertThat(first("orders", 0)).isZero();
         assertThat(held(node).remedy()).contains("fanout detach mail");
+        assertThat(remedy(node, "unowned")).contains("fanout detach mail").doesNotContain("fanout detach tags");
 
         node.children().detach("mail");
         eventually(() -> assertThat(first("orders", 0)).isEqualTo(19));
@@ -387,6 +406,14 @@ abstract class UnreadRecordsScenarios<T> {
         return node.inspect().problems(node.status()).stream()
                 .map(Problem::kind)
                 .toList();
+    }
+
+    private String remedy(Fanout<T> node, String kind) {
+        return node.inspect().problems(node.status()).stream()
+                .filter(problem -> problem.kind().equals(kind))
+                .findFirst()
+                .orElseThrow()
+                .remedy();
     }
 
     private Problem held(Fanout<T> node) {
