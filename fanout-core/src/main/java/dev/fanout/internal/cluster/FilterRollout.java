@@ -48,6 +48,9 @@ import org.jspecify.annotations.Nullable;
  *       note, and marks the child as needing a rebuild.
  * </ol>
  *
+ * <p>A removal lasts until no node has had the old filter for one lease. An old node that starts meanwhile is not awaited.
+ * One that starts later is, because it looks the same as the canary of a release that adds the handler again.
+ *
  * <p>A filter takes precedence over one that it covers. If neither covers the other, the newer one does.
  * If two services use one name for different event types, the first takes precedence, and the second never passes its events.
  */
@@ -70,6 +73,9 @@ public final class FilterRollout {
     /** Since when a child has waited for a node with a filter. */
     private final Map<Awaited, Long> waitingSince = new ConcurrentHashMap<>();
 
+    /** Since when no node has had an outgoing filter. */
+    private final Map<Absent, Long> absentSince = new ConcurrentHashMap<>();
+
     private final Map<String, String> originNotes = new ConcurrentHashMap<>();
 
     private volatile Map<String, String> taken = Map.of();
@@ -81,6 +87,9 @@ public final class FilterRollout {
 
     /** A filter that starts to run is awaited anew, because its node has yet to join. */
     private record Awaited(String child, DeclaredFilter filter, boolean notDeployedYet) {}
+
+    /** A filter that is declared again gets another lease, because its node has yet to join. */
+    private record Absent(String child, DeclaredFilter filter, boolean isCurrent) {}
 
     public FilterRollout(Store<?> store, ChildRegistry<?> children, NodeCapabilities capabilities, Settings settings) {
         this.store = store;
@@ -114,14 +123,16 @@ public final class FilterRollout {
     /** Notes that this process's filters have run. MUST precede joining, so that a node that ends at once is not awaited for long. */
     public void starting() {
         waitingSince.clear();
+        absentSince.clear();
         reviewed = Set.of();
         if (histories != null) {
             originNotes.forEach((child, note) -> histories.updateFilterHistory(child, Set.of(note), Set.of(), "", ""));
         }
         for (Rollout rollout : read(children.all())) {
             if (!rollout.hasNote(Notes.RAN, rollout.own)) {
-                rollout.update(Set.of(Notes.RAN + rollout.own.fingerprint()), Set.of(), rollout.own);
+                rollout.noteFirstRun();
             }
+            rollout.awaitIfAddedAgain();
         }
     }
 
@@ -130,6 +141,7 @@ public final class FilterRollout {
         layout = survey.layout();
         alive = nodes;
         waitingSince.keySet().removeIf(awaited -> isLive(awaited.child(), awaited.filter()));
+        absentSince.keySet().removeIf(absent -> isLive(absent.child(), absent.filter()));
         if (leftTo.entrySet().removeIf(entry -> !isLive(entry.getKey(), entry.getValue()))) {
             publish();
         }
@@ -137,6 +149,7 @@ public final class FilterRollout {
         if (!stopping && !advertised.equals(reviewed)) {
             List<Rollout> rollouts = read(children.all());
             rollouts.forEach(Rollout::review);
+            rollouts.forEach(Rollout::endRemovals);
             contested = rollouts.stream()
                     .filter(Rollout::isContested)
                     .map(rollout -> rollout.child)
@@ -144,7 +157,7 @@ public final class FilterRollout {
             taken = rollouts.stream()
                     .filter(Rollout::isTaken)
                     .collect(Collectors.toMap(rollout -> rollout.child, Rollout::firstApplication));
-            reviewed = rollouts.stream().anyMatch(rollout -> rollout.isRequeueing) ? Set.of() : advertised;
+            reviewed = rollouts.stream().anyMatch(rollout -> rollout.reviewsAgain) ? Set.of() : advertised;
         }
     }
 
@@ -224,8 +237,8 @@ public final class FilterRollout {
         private final Set<String> awaited;
         private final Set<String> awaitedTypes;
         private String current;
-        /** Whether the review has to be repeated once the parked events are delivered. */
-        private boolean isRequeueing;
+        /** Whether the review has to be repeated once the parked events are delivered, or a removal has ended. */
+        private boolean reviewsAgain;
 
         Rollout(FilterHistories source, ChildSpec<?> spec, FilterHistory history) {
             this.source = source;
@@ -255,7 +268,8 @@ public final class FilterRollout {
                 }
             }
             if (accepting.stream()
-                    .anyMatch(other -> isOfFirstService(other) || (isExpected(other) && waitsFor(other, type)))) {
+                    .anyMatch(other -> isOfFirstService(other)
+                            || (isExpected(other) && (isOutgoing(other) || waitsFor(other, type))))) {
                 return false;
             }
             for (DeclaredFilter other : accepting) {
@@ -319,6 +333,48 @@ public final class FilterRollout {
 
         private boolean isExpected(DeclaredFilter other) {
             return takesPrecedence(other) && current.equals(other.text());
+        }
+
+        private boolean isOlderAndWider(DeclaredFilter other) {
+            return !isNewer(other) && takesPrecedence(other);
+        }
+
+        private boolean isOutgoing(DeclaredFilter other) {
+            return hasNote(Notes.OUTGOING, other) && isOlderAndWider(other);
+        }
+
+        void noteFirstRun() {
+            Set<String> added = new HashSet<>(Set.of(Notes.RAN + own.fingerprint()));
+            others.stream().filter(this::isOlderAndWider).forEach(one -> added.add(Notes.OUTGOING + one.fingerprint()));
+            update(added, Set.of(), own);
+        }
+
+        /** Awaits a filter that returns after its removal has ended, because its rollout can be stopped halfway. */
+        void awaitIfAddedAgain() {
+            if (!awaited.contains(own.text())
+                    && !hasNote(Notes.OUTGOING, own)
+                    && others.stream().anyMatch(one -> isNewer(one) && own.covers(one) && hasNote(Notes.RAN, one))) {
+                source.updateAwaited(child, own.text(), Set.of(), Set.of());
+            }
+        }
+
+        /** Gives up each outgoing filter that no node has had for one lease. It ceases to be the current one. */
+        void endRemovals() {
+            long now = platform.nanoTime();
+            for (DeclaredFilter other : others) {
+                if (isOutgoing(other) && !isLive(child, other)) {
+                    Absent absent = new Absent(child, other, current.equals(other.text()));
+                    if (now - absentSince.computeIfAbsent(absent, any -> now)
+                            < settings.leaseLength().toNanos()) {
+                        reviewsAgain = true;
+                    } else {
+                        update(
+                                Set.of(),
+                                Set.of(Notes.OUTGOING + other.fingerprint()),
+                                absent.isCurrent() ? other : own);
+                    }
+                }
+            }
         }
 
         private boolean hasNote(String prefix, DeclaredFilter filter) {
@@ -392,8 +448,8 @@ public final class FilterRollout {
             List<Rejections> parked = accepted.isEmpty()
                     ? List.of()
                     : generations.stream().map(source::rejections).toList();
-            isRequeueing = parked.stream().anyMatch(one -> one.requested() > 0);
-            if (!accepted.isEmpty() && !isRequeueing && parked.stream().allMatch(one -> one.waiting() == 0)) {
+            reviewsAgain = parked.stream().anyMatch(one -> one.requested() > 0);
+            if (!accepted.isEmpty() && !reviewsAgain && parked.stream().allMatch(one -> one.waiting() == 0)) {
                 source.updateAwaited(child, own.text(), Set.of(), accepted);
             } else if (hasReturned()) {
                 source.updateAwaited(child, own.text(), Set.of(), Set.of());

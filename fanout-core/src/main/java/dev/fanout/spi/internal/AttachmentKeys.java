@@ -60,6 +60,9 @@ public final class AttachmentKeys {
         /** Precedes the fingerprint of a filter that a node has run with. */
         public static final String RAN = "ran ";
 
+        /** Precedes the fingerprint of a filter that a narrower one is replacing, until no node has had it for one lease. */
+        public static final String OUTGOING = "outgoing ";
+
         /** Precedes the fingerprint of a filter that has missed events. */
         public static final String MISSED = "missed ";
 

@@ -23,6 +23,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Releases with different filters for one projection and one declared instance. In virtual time. */
 @Tag("long")
@@ -255,6 +257,80 @@ class FilterRolloutTest extends VirtualScene {
 
         assertReceived("shipped");
         assertThat(next.fanout.inspect().problems(next.fanout.status())).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 60})
+    void anOldNodeThatIsTheLastToRestartDuringARemovalParksNothing(int secondsUntilEvent) {
+        Release old = new Release(WIDE).start().settled();
+        Release next = new Release(NARROW).start().settled();
+        old.fanout.close();
+        time.pass(Duration.ofSeconds(5));
+        new Release(WIDE).start().settled().fanout.close();
+        time.pass(Duration.ofSeconds(secondsUntilEvent));
+
+        next.append("paid", "shipped");
+        time.pass(MINUTE);
+
+        assertReceived("shipped");
+        // Items that were enqueued before the instance's filter narrowed are dead, as after any removal.
+        assertThat(next.fanout.inspect().problems(next.fanout.status()))
+                .noneMatch(problem -> problem.kind().equals("filter_rollout"));
+    }
+
+    @Test
+    void anOldNodeMayRestartSlowlyDuringARemovalWhileAnotherOneRuns() {
+        Release old = new Release(WIDE).start();
+        Release other = new Release(WIDE).start().settled();
+        Release next = new Release(NARROW).start().settled();
+        old.fanout.close();
+        time.pass(MINUTE);
+        new Release(WIDE).start().settled().fanout.close();
+        other.fanout.close();
+        time.pass(MINUTE);
+
+        next.append("paid", "shipped");
+        time.pass(MINUTE);
+
+        assertReceived("shipped");
+        assertThat(next.fanout.inspect().problems(next.fanout.status())).isEmpty();
+    }
+
+    /** The last old node does the same if its restart takes longer than a lease, and no stored fact tells the two apart. */
+    @Test
+    void theCanaryOfATypeThatWasAddedAgainLosesNothing() {
+        Release old = new Release(WIDE).start().settled();
+        Release next = new Release(NARROW).start().settled();
+        old.fanout.close();
+        time.pass(TWO_LEASES);
+        new Release(WIDE).start().settled().fanout.close();
+        next.append("placed", "paid");
+        time.pass(MINUTE);
+        assertReceived("placed");
+
+        new Release(WIDE).start();
+        time.pass(MINUTE);
+
+        assertReceived("placed", "paid");
+    }
+
+    @Test
+    void anInterruptedRolloutOfATypeThatWasAddedAgainLosesNothing() {
+        Release old = new Release(WIDE).start().settled();
+        new Release(NARROW).start().settled();
+        old.fanout.close();
+        time.pass(TWO_LEASES);
+        Release added = new Release(WIDE).start().settled();
+        Release rolledBack = new Release(NARROW).start().settled();
+        added.fanout.close();
+        time.pass(MINUTE);
+        rolledBack.append("placed", "paid");
+        time.pass(MINUTE);
+
+        new Release(WIDE).start();
+        time.pass(MINUTE);
+
+        assertReceived("placed", "paid");
     }
 
     @Test

@@ -243,6 +243,18 @@ class FilterRollbackTest {
         assertRefundsAreFiltered(narrow, "c");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void an_old_node_that_starts_last_during_a_removal_parks_nothing(boolean onPostgres) throws Exception {
+        postgres = onPostgres;
+        Fanout<?> old = deploy(WIDE);
+        Fanout<?> narrow = start(OLD);
+        start(WIDE).close();
+        old.close();
+
+        assertRefundsAreFiltered(narrow, "c");
+    }
+
     @Test
     void a_filter_that_was_given_up_before_the_upgrade_parks_nothing_until_it_is_declared_again() throws Exception {
         postgres = true;

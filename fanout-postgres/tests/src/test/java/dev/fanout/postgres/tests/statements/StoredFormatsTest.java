@@ -84,8 +84,8 @@ class StoredFormatsTest {
                         "unrouted",
                         "gains",
                         "promotion");
-        assertThat(List.of(Notes.RAN, Notes.MISSED, Notes.MISSED_TYPE, Notes.MARK_DUE, Notes.ORIGIN))
-                .containsExactly("ran ", "missed ", "type ", "mark ", "origin ");
+        assertThat(List.of(Notes.RAN, Notes.MISSED, Notes.MISSED_TYPE, Notes.MARK_DUE, Notes.ORIGIN, Notes.OUTGOING))
+                .containsExactly("ran ", "missed ", "type ", "mark ", "origin ", "outgoing ");
     }
 
     @Test
