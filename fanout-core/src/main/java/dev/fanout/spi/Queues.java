@@ -24,8 +24,20 @@ public interface Queues {
      *
      * @param spec the instance's specification
      * @param config the instance's configuration as JSON; null for none
+     * @param allTenants whether the instance is the template of a declaration for all tenants, or a copy of that
      */
-    record Registration(InstanceSpec spec, @Nullable String config) {}
+    record Registration(InstanceSpec spec, @Nullable String config, boolean allTenants) {
+
+        /**
+         * Creates the registration of an instance that is neither a template nor a copy.
+         *
+         * @param spec the instance's specification
+         * @param config the instance's configuration as JSON; null for none
+         */
+        public Registration(InstanceSpec spec, @Nullable String config) {
+            this(spec, config, false);
+        }
+    }
 
     /**
      * The data that the engine needs to enqueue events for an instance.
@@ -42,6 +54,7 @@ public interface Queues {
      * @param filter the declarative filter as JSON
      * @param function the name of the filter function; null for none
      * @param config the filter function's configuration as JSON; null for none
+     * @param allTenants the {@link Registration#allTenants()} of the latest registration
      */
     record Subscription(
             long no,
@@ -53,7 +66,8 @@ public interface Queues {
             int depthLimit,
             String filter,
             @Nullable String function,
-            @Nullable String config) {}
+            @Nullable String config,
+            boolean allTenants) {}
 
     /**
      * An event to enqueue for an instance.

@@ -12,6 +12,7 @@ import dev.fanout.ParkedEntity;
 import dev.fanout.Queue;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.UnknownChildException;
+import dev.fanout.internal.consumer.DeclaredTenants;
 import dev.fanout.internal.consumer.ItemClaimer;
 import dev.fanout.internal.consumer.ItemUpcaster;
 import dev.fanout.internal.engine.DeliveryInterceptorDecorator;
@@ -84,7 +85,7 @@ public final class DefaultQueue implements Queue {
 
     @Override
     public void declare(InstanceSpec instance) {
-        declare(Objects.requireNonNull(instance, "instance"), false);
+        declare(Objects.requireNonNull(instance, "instance"), DeclaredTenants.ONE);
     }
 
     @Override
@@ -95,10 +96,10 @@ public final class DefaultQueue implements Queue {
                     "queue '" + name + "' is not declared in this process, so it would not see new"
                             + " tenants; declare the child with queue()");
         }
-        declare(instance, true);
+        declare(instance, DeclaredTenants.ALL);
     }
 
-    private void declare(InstanceSpec instance, boolean allTenants) {
+    void declare(InstanceSpec instance, DeclaredTenants tenants) {
         engine.checkNotClosed();
         Supplier<String> checkedName = () -> {
             engine.services()
@@ -106,7 +107,7 @@ public final class DefaultQueue implements Queue {
                     .check(name, List.of(instance), engine.requireOpen().leases(), engine.isRunning());
             return currentName();
         };
-        if (!engine.services().declaredInstances().declare(name, checkedName, registration(instance), allTenants)) {
+        if (!engine.services().declaredInstances().declare(name, checkedName, registration(instance), tenants)) {
             throw unknown();
         }
     }

@@ -24,6 +24,7 @@ import java.util.function.Consumer;
 final class ClaimThrottle {
 
     private final String queue;
+    private final boolean claimsCopies;
     private final RateLimiter limiter;
     private final DepthMonitor depths;
     private final Platform platform;
@@ -40,8 +41,15 @@ final class ClaimThrottle {
     private record Wake(Line line, TokenBucket bucket) {}
 
     /** Creates the throttle of a queue. {@code onPermits} receives a skipped instance when it has permits again. */
-    ClaimThrottle(String queue, RateLimiter limiter, DepthMonitor depths, Platform platform, Consumer<Line> onPermits) {
+    ClaimThrottle(
+            String queue,
+            boolean claimsCopies,
+            RateLimiter limiter,
+            DepthMonitor depths,
+            Platform platform,
+            Consumer<Line> onPermits) {
         this.queue = queue;
+        this.claimsCopies = claimsCopies;
         this.limiter = limiter;
         this.depths = depths;
         this.platform = platform;
@@ -60,7 +68,7 @@ final class ClaimThrottle {
         }
         Map<Line, TokenBucket> buckets = new HashMap<>();
         for (Line line : lines) {
-            TokenBucket bucket = limiter.instanceBucket(queue, line.tenant(), line.id());
+            TokenBucket bucket = limiter.instanceBucket(queue, line.tenant(), line.id(), claimsCopies);
             if (bucket != null) {
                 buckets.put(line, bucket);
             }

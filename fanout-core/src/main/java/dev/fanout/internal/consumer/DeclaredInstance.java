@@ -2,6 +2,7 @@
 package dev.fanout.internal.consumer;
 
 import dev.fanout.ConsumerSpec;
+import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
@@ -30,6 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +45,7 @@ import org.jspecify.annotations.Nullable;
  * are enqueued and made dead, so that they block nothing, and a node with any other filter requeues them.
  *
  * <p>For all tenants, the declared tenant's instance is the template. The others are copied from it before their events are enqueued.
+ * The store marks the template and the copies, which tells them from an instance that a tenant has of its own.
  */
 final class DeclaredInstance {
 
@@ -50,6 +53,8 @@ final class DeclaredInstance {
     private static final int PAGE = 10_000;
     private static final int MAX_REPORTED_TYPES = 20;
     private static final Duration PROBLEM_VALIDITY = Duration.ofDays(1);
+
+    private static final Duration REPORT_INTERVAL = Duration.ofMinutes(1);
 
     private static final Duration LONGEST_SWEEP_INTERVAL = Duration.ofMinutes(10);
 
@@ -61,12 +66,13 @@ final class DeclaredInstance {
     private final Registration registration;
     private final InstanceSpec spec;
     private final boolean allTenants;
+    private final boolean takesOver;
     private final Store<?> store;
     private final Settings settings;
     private final Supplier<List<Node>> nodes;
 
     /** The stored instances by tenant, as of {@link #knownChange}. */
-    private final Map<String, Stored> stored = new HashMap<>();
+    private final Map<String, Stored> stored = new ConcurrentHashMap<>();
     /** The stored filters that other processes have written since this one declared the instance. */
     private final Set<Filter> writtenLater = new HashSet<>();
     /** When each kind of problem was last reported. */
@@ -98,19 +104,20 @@ final class DeclaredInstance {
     private long sweptAt;
 
     private record Stored(
-            long change, Filter filter, @Nullable String config) {}
+            long no, long change, Filter filter, @Nullable String config, boolean allTenants) {}
 
     DeclaredInstance(
             String queue,
             Registration registration,
-            boolean allTenants,
+            DeclaredTenants tenants,
             Store<?> store,
             Settings settings,
             Supplier<List<Node>> nodes) {
         this.queue = queue;
         this.registration = registration;
         this.spec = registration.spec();
-        this.allTenants = allTenants;
+        this.allTenants = tenants != DeclaredTenants.ONE;
+        this.takesOver = tenants == DeclaredTenants.ALL;
         this.store = store;
         this.histories = store.extension(FilterHistories.class).orElseThrow();
         this.settings = settings;
@@ -128,7 +135,18 @@ final class DeclaredInstance {
     }
 
     boolean serves(Queue.Item item) {
-        return spec.id().equals(item.instance()) && (allTenants || spec.tenant().equals(item.tenant()));
+        return spec.id().equals(item.instance())
+                && (allTenants ? !isForeign(item.tenant()) : spec.tenant().equals(item.tenant()));
+    }
+
+    /** Returns whether a tenant has an instance of its own, which this declaration leaves alone. */
+    private boolean isForeign(String tenant) {
+        return !takesOver && isUnmarked(tenant);
+    }
+
+    private boolean isUnmarked(String tenant) {
+        Stored one = stored.get(tenant);
+        return one != null && !one.allTenants() && !tenant.equals(spec.tenant());
     }
 
     /** Stores the declaration. Returns false if the queue is not attached. */
@@ -138,11 +156,24 @@ final class DeclaredInstance {
         Filter union = Filters.union(found, spec.filter());
         awaitsNode = !union.equals(found);
         // A restart that changes nothing MUST NOT write: it could undo what another release has just stored.
-        declared = (before != null && isStored(copy(spec.tenant(), union).spec())) || write(union);
+        declared = (before != null
+                        && hasRightMark(before)
+                        && isStored(copy(spec.tenant(), union).spec()))
+                || write(union);
         if (declared) {
             histories.declareInstanceFilter(queue, spec, found, awaitsNode);
         }
+        List<String> unmarked =
+                stored.keySet().stream().filter(this::isUnmarked).sorted().toList();
+        if (declared && takesOver && !unmarked.isEmpty()) {
+            copyTemplate(unmarked); // they may be copies from before the mark existed, and have waiting items
+        }
         return declared;
+    }
+
+    /** No consumer reads the mark of the default tenant's instance. */
+    private boolean hasRightMark(Stored own) {
+        return own.allTenants() == allTenants || spec.tenant().equals(EntityRef.DEFAULT_TENANT);
     }
 
     private boolean isStored(InstanceSpec wanted) {
@@ -176,7 +207,35 @@ final class DeclaredInstance {
         }
         if (isNode) {
             requeueIfDue();
+            reportForeignItems();
         }
+    }
+
+    /** A foreign instance that no node declares may be this application's own, from a release that named its tenants. */
+    private void reportForeignItems() {
+        Map<Long, String> undeclared = new TreeMap<>();
+        stored.forEach((tenant, one) -> {
+            if (isForeign(tenant)
+                    && Announcements.instanceFilters(nodes.get(), queue, InstanceSpec.of(tenant, spec.id()))
+                            .isEmpty()) {
+                undeclared.put(one.no(), tenant);
+            }
+        });
+        if (undeclared.isEmpty()) {
+            return;
+        }
+        Map<Long, Integer> depths = store.queues().depths(undeclared.keySet(), 1);
+        undeclared.keySet().stream()
+                .filter(no -> depths.getOrDefault(no, 0) > 0)
+                .findFirst()
+                .ifPresent(no -> report(
+                        ProblemKind.IGNORED_TENANT,
+                        "tenant '" + undeclared.get(no)
+                                + "' has an instance of its own with waiting items, which no node"
+                                + " declares. A @FanoutConsumer without a tenant does not take them",
+                        "Start the application that consumes them, or set tenant = ALL_TENANTS for one deploy to take"
+                                + " over the instances of all tenants",
+                        REPORT_INTERVAL.multipliedBy(2)));
     }
 
     /** Another process may be about to reject an item, so this repeats, at intervals that double after each change of the nodes. */
@@ -254,25 +313,29 @@ final class DeclaredInstance {
         List<Registration> copies = new ArrayList<>();
         for (String tenant : tenants) {
             Stored copy = stored.get(tenant);
-            if (copy != null && (tenant.equals(spec.tenant()) || copy.change() == current.getOrDefault(tenant, 0L))) {
+            if (copy != null
+                    && (tenant.equals(spec.tenant())
+                            || isForeign(tenant)
+                            || copy.change() == current.getOrDefault(tenant, 0L))) {
                 continue;
             }
             // A change number proves nothing: a process of an earlier release may have written its own options later.
             InstanceSpec wanted = forTenant(template, tenant, startOf(tenant));
-            if (copy != null
+            boolean isEqual = copy != null
                     && read(tenant)
                             .filter(one -> one.equals(forTenant(wanted, tenant, one.start())))
-                            .isPresent()) {
+                            .isPresent();
+            if (copy != null && isEqual && copy.allTenants()) {
                 current.put(tenant, copy.change());
             } else {
-                if (copy != null && copy.change() > templateChange) {
+                if (copy != null && !isEqual && copy.change() > templateChange) {
                     LOG.warn(
                             "queue={} instance={}/{} had other options than its declaration for all tenants, which replaces them",
                             queue,
                             tenant,
                             spec.id());
                 }
-                copies.add(new Registration(wanted, now == null ? registration.config() : now.config()));
+                copies.add(new Registration(wanted, now == null ? registration.config() : now.config(), true));
             }
         }
         if (!copies.isEmpty()) {
@@ -394,7 +457,7 @@ final class DeclaredInstance {
             return;
         }
         Filter filter = Filter.parse(one.filter());
-        stored.put(one.tenant(), new Stored(one.change(), filter, one.config()));
+        stored.put(one.tenant(), new Stored(one.no(), one.change(), filter, one.config(), one.allTenants()));
         if (declared && !Filters.covers(Filters.union(found, spec.filter()), filter)) {
             writtenLater.add(filter);
         }
@@ -418,7 +481,8 @@ final class DeclaredInstance {
                         spec.function(),
                         spec.config(),
                         startOf(tenant)),
-                registration.config());
+                registration.config(),
+                allTenants);
     }
 
     /** A start time would be refused once retention has passed it, and a later tenant has no earlier events. */
@@ -441,16 +505,20 @@ final class DeclaredInstance {
                 start);
     }
 
+    private void report(ProblemKind kind, String cause, String remedy) {
+        report(kind, cause, remedy, PROBLEM_VALIDITY);
+    }
+
     /** Reports each kind of problem at most once a minute. */
-    private synchronized void report(ProblemKind kind, String cause, String remedy) {
+    private synchronized void report(ProblemKind kind, String cause, String remedy, Duration validity) {
         long now = store.platform().nanoTime();
         Long last = reportedAt.get(kind);
-        if (last == null || now - last >= Duration.ofMinutes(1).toNanos()) {
+        if (last == null || now - last >= REPORT_INTERVAL.toNanos()) {
             Problem problem = kind.problem(
                     queue,
                     "instance '" + spec.id() + "': " + cause,
                     remedy + ". Then run `fanout resolve " + kind.id() + " " + queue + "`.");
-            store.distances().report(problem, PROBLEM_VALIDITY);
+            store.distances().report(problem, validity);
             reportedAt.put(kind, now);
         }
     }

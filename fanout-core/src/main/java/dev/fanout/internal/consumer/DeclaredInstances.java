@@ -63,14 +63,15 @@ public final class DeclaredInstances implements Worker {
      *
      * @param currentName supplies the queue's stored name
      */
-    public boolean declare(String queue, Supplier<String> currentName, Registration registration, boolean allTenants) {
+    public boolean declare(
+            String queue, Supplier<String> currentName, Registration registration, DeclaredTenants tenants) {
         List<String> key =
                 List.of(queue, registration.spec().tenant(), registration.spec().id());
         boolean keep = false;
         try {
-            DeclaredInstance instance = put(key, queue, registration, allTenants);
+            DeclaredInstance instance = put(key, queue, registration, tenants);
             String current = currentName.get();
-            keep = (current.equals(queue) ? instance : put(key, current, registration, allTenants)).declare();
+            keep = (current.equals(queue) ? instance : put(key, current, registration, tenants)).declare();
             return keep;
         } catch (StoreUnavailableException down) {
             keep = true;
@@ -84,8 +85,8 @@ public final class DeclaredInstances implements Worker {
         }
     }
 
-    private DeclaredInstance put(List<String> key, String queue, Registration registration, boolean allTenants) {
-        DeclaredInstance instance = new DeclaredInstance(queue, registration, allTenants, store, settings, nodes);
+    private DeclaredInstance put(List<String> key, String queue, Registration registration, DeclaredTenants tenants) {
+        DeclaredInstance instance = new DeclaredInstance(queue, registration, tenants, store, settings, nodes);
         all.put(key, instance);
         return instance;
     }

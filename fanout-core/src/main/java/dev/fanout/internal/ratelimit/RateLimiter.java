@@ -2,6 +2,7 @@
 package dev.fanout.internal.ratelimit;
 
 import dev.fanout.ChildSpec;
+import dev.fanout.EntityRef;
 import dev.fanout.Rate;
 import dev.fanout.RateLimits.Limit;
 import dev.fanout.RateLimits.Target;
@@ -45,10 +46,16 @@ public final class RateLimiter {
      * The limits as of one stamp and one set of declarations.
      *
      * @param rates the stored rates, and those that this process declares and no node has stored yet
+     * @param declared the same without the overrides of operators
      * @param limited the children that have any limit
      */
     private record Snapshot(
-            long stamp, Object declarations, List<Limit> stored, Map<Target, Rate> rates, Set<String> limited) {}
+            long stamp,
+            Object declarations,
+            List<Limit> stored,
+            Map<Target, Rate> rates,
+            Map<Target, Rate> declared,
+            Set<String> limited) {}
 
     /**
      * Creates a limiter that knows only this process's declarations.
@@ -91,11 +98,19 @@ public final class RateLimiter {
         return bucket(target, rates.get(target));
     }
 
-    /** Returns the bucket of a queue instance, or null if it has no limit. */
-    public @Nullable TokenBucket instanceBucket(String queue, String tenant, String id) {
-        Map<Target, Rate> rates = snapshot.rates();
+    /**
+     * Returns the bucket of a queue instance, or null if it has no limit.
+     *
+     * @param isCopy whether the instance inherits the rate that is declared for the default tenant's. It inherits no override.
+     */
+    public @Nullable TokenBucket instanceBucket(String queue, String tenant, String id, boolean isCopy) {
+        Snapshot known = snapshot;
         Target target = Target.ofInstance(queue, tenant, id);
-        return bucket(target, rates.get(rates.containsKey(target) ? target : Target.ofEachInstance(queue)));
+        Rate rate = known.rates().get(target);
+        if (rate == null && isCopy) {
+            rate = known.declared().get(Target.ofInstance(queue, EntityRef.DEFAULT_TENANT, id));
+        }
+        return bucket(target, rate != null ? rate : known.rates().get(Target.ofEachInstance(queue)));
     }
 
     private @Nullable TokenBucket bucket(Target target, @Nullable Rate rate) {
@@ -166,12 +181,15 @@ public final class RateLimiter {
         List<? extends ChildSpec<?>> declared = childRegistry.all();
         Map<Target, Rate> rates = new HashMap<>();
         declared.forEach(child -> rates.putAll(child.rates()));
+        stored.forEach(limit -> limit.declared().ifPresent(rate -> rates.put(limit.target(), rate)));
+        Map<Target, Rate> withoutOverrides = Map.copyOf(rates);
         stored.forEach(limit -> rates.put(limit.target(), limit.rate()));
         return new Snapshot(
                 stamp,
                 declared,
                 stored,
                 rates,
+                withoutOverrides,
                 rates.keySet().stream().map(Target::child).collect(Collectors.toSet()));
     }
 

@@ -223,7 +223,8 @@ final class MemoryQueues implements Queues {
                 spec.depthLimit(),
                 spec.filter().json(),
                 spec.function(),
-                row.registration().config());
+                row.registration().config(),
+                row.registration().allTenants());
     }
 
     @Override

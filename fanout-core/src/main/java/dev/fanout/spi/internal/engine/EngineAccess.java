@@ -3,6 +3,7 @@ package dev.fanout.spi.internal.engine;
 
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
+import dev.fanout.InstanceSpec;
 import dev.fanout.Queue;
 import dev.fanout.Status;
 import dev.fanout.StreamSpec;
@@ -48,6 +49,9 @@ public final class EngineAccess {
 
         /** Makes {@code close()} of the engine and of its consumers wait for the rest of a timeout that starts now. Stops nothing. */
         void startCloseTimeout(Duration timeout);
+
+        /** As {@link Queue#declareForAllTenants}, but leaves each instance that was declared or registered for its own tenant. */
+        void declareForRemainingTenants(String queue, InstanceSpec instance);
     }
 
     /** The internal side of a builder. */

@@ -150,7 +150,8 @@ public @interface FanoutConsumer {
 
     /**
      * The only tenant whose events the bean receives. If this attribute is empty, each tenant gets an instance at its next event,
-     * and {@link #inFlight()} and {@link #rate()} apply to each of them.
+     * and {@link #inFlight()} and {@link #rate()} apply to each of them. The bean leaves alone an instance that was declared or
+     * registered for its tenant, or that {@link #ALL_TENANTS} created before 0.13. One deploy with {@code ALL_TENANTS} takes those over.
      *
      * <p>That needs a bean that sets {@link #stream()}, and is the application's only consumer of the queue. Any other bean without
      * a tenant serves the default tenant, and another tenant's event causes the error {@code ignored_tenant}. Set {@code "default"}

@@ -138,6 +138,7 @@ public final class PostgresQueueInstances implements Queues {
                     .setTexts("functions", instances, one -> one.spec().function())
                     .setTexts("configs", instances, Registration::config)
                     .setTexts("start_times", instances, one -> moment(one.spec().start()))
+                    .setTexts("all_tenants", instances, one -> String.valueOf(one.allTenants()))
                     .set("queue", lockedQueue.queue());
             try (ResultSet row = call.executeQuery()) {
                 row.next();
@@ -253,7 +254,8 @@ public final class PostgresQueueInstances implements Queues {
                 row.getInt(7),
                 row.getString(8),
                 row.getString(9),
-                row.getString(10));
+                row.getString(10),
+                row.getBoolean(11));
     }
 
     @Override

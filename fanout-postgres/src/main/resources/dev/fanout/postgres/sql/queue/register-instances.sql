@@ -11,8 +11,8 @@ with ${include:ended-sets}, wanted as materialized (
     select w.*, k.no as known
       from (select :attachment::integer as attachment, :stream::integer as stream) p
      cross join unnest(:tenants::text[], :ids::text[], :policies::text[], :in_flight_limits::integer[], :depth_limits::integer[],
-           :filters::text[], :functions::text[], :configs::text[], :start_times::text[])
-                n (tenant, id, policy, in_flight, depth_limit, filter, function, config, start)
+           :filters::text[], :functions::text[], :configs::text[], :start_times::text[], :all_tenants::text[]::boolean[])
+                n (tenant, id, policy, in_flight, depth_limit, filter, function, config, start, all_tenants)
      cross join lateral (select p.attachment, p.stream, :queue::integer as queue, n.*) w
       left join lateral (select i.no from ${schema}.queue_instance i
                           where i.queue = w.queue and i.tenant = w.tenant and i.id = w.id and i.removed_at is null limit 1) k on true
@@ -21,14 +21,15 @@ with ${include:ended-sets}, wanted as materialized (
 ), changed as (
     update ${schema}.queue_instance i
        set change = pg_catalog.nextval('${schema}.queue_change'), policy = w.policy, in_flight = w.in_flight,
-           depth_limit = w.depth_limit, filter = w.filter::jsonb, function = w.function, config = w.config::jsonb
+           depth_limit = w.depth_limit, filter = w.filter::jsonb, function = w.function, config = w.config::jsonb,
+           all_tenants = w.all_tenants
       from wanted w
      where i.no = w.known and (select count(*) from locked) > 0
 ), added as (
     insert into ${schema}.queue_instance
-           (change, queue, in_flight, depth_limit, late, policy, tenant, id, filter, function, config)
+           (change, queue, in_flight, depth_limit, late, policy, tenant, id, filter, function, config, all_tenants)
     select pg_catalog.nextval('${schema}.queue_change'), w.queue, w.in_flight, w.depth_limit, w.start is not null, w.policy,
-           w.tenant, w.id, w.filter::jsonb, w.function, w.config::jsonb
+           w.tenant, w.id, w.filter::jsonb, w.function, w.config::jsonb, w.all_tenants
       from wanted w
      where w.known is null
     returning no, change, tenant, id, late

@@ -10,6 +10,9 @@ import dev.fanout.Fanout;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Queue;
+import dev.fanout.Rate;
+import dev.fanout.RateLimits;
+import dev.fanout.spi.internal.engine.EngineAccess;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.util.List;
 import java.util.Objects;
@@ -86,13 +89,48 @@ class TenantCopiesTest extends VirtualScene {
         Fanout<MemoryTransaction> enqueuer = Fanout.builder(connect()).stream("assets", s -> s.entities("asset"))
                 .child("jobs", c -> c.of("assets").queue())
                 .build();
-        enqueuer.queue("jobs").register(InstanceSpec.of("acme", "a"));
+        enqueuer.queue("jobs").declareForAllTenants(InstanceSpec.of("acme", "a"));
         enqueuer.start();
         List<String> tenants = consumeTenants(Fanout.builder(connect()).build());
 
         order(enqueuer, "acme", 50);
 
         assertThat(tenants).containsExactly("acme");
+    }
+
+    @Test
+    void a_consumer_of_the_copies_leaves_one_that_another_process_has_declared_as_its_own() {
+        Fanout<MemoryTransaction> enqueuer = Fanout.builder(connect()).stream("assets", s -> s.entities("asset"))
+                .child("jobs", c -> c.of("assets").queue())
+                .build();
+        EngineAccess.of(enqueuer).declareForRemainingTenants("jobs", InstanceSpec.of("a"));
+        enqueuer.start();
+        List<String> tenants = consumeTenants(enqueuer);
+        order(enqueuer, "acme", 50);
+
+        Fanout.builder(connect()).build().queue("jobs").declare(InstanceSpec.of("acme", "a"));
+        order(enqueuer, "acme", 50);
+        order(enqueuer, "beta", 50);
+
+        assertThat(tenants).containsExactly("acme", "beta");
+        assertThat(enqueuer.queue("jobs").depths("acme", 1).get(0).items()).isEqualTo(1);
+    }
+
+    @Test
+    void each_copy_has_the_declared_rate_of_the_template_but_not_its_override() {
+        Fanout<MemoryTransaction> fanout = Fanout.builder(connect()).stream("assets", s -> s.entities("asset"))
+                .child("jobs", c -> c.of("assets").queue().instanceRate("default", "a", Rate.perMinute(1)))
+                .build();
+        fanout.queue("jobs").declareForAllTenants(InstanceSpec.of("a"));
+        fanout.start();
+        List<String> tenants = consumeTenants(fanout);
+        fanout.rateLimits().set(RateLimits.Target.ofInstance("jobs", "default", "a"), Rate.perSecond(100));
+
+        for (String tenant : List.of("acme", "beta", "default", "acme", "beta", "default")) {
+            order(fanout, tenant, 50);
+        }
+
+        assertThat(tenants).containsExactly("acme", "beta", "default", "default");
     }
 
     private static List<String> consumeTenants(Fanout<MemoryTransaction> fanout) {

@@ -11,6 +11,7 @@ import dev.fanout.Queue;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.UnknownChildException;
 import dev.fanout.spi.internal.FanoutThread;
+import dev.fanout.spi.internal.engine.EngineAccess;
 import dev.fanout.spring.boot.internal.FanoutLifecycle;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import java.time.Duration;
@@ -129,17 +130,22 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
             queue.declare(instance);
             return;
         }
-        if (definition.tenants() == ConsumerDefinition.Tenants.IMPLIED && definition.startsAtBeginning()) {
+        if (definition.tenants() == ConsumerDefinition.Tenants.IMPLIED) {
             // The copies follow the queue's cursor, which reads the whole log only if the queue is new. From the
             // beginning, they would run the old events that an existing queue has passed for other tenants.
             try {
-                if (stored(queue, instance).findAny().isEmpty()) {
+                if (definition.startsAtBeginning()
+                        && stored(queue, instance).findAny().isEmpty()) {
                     queue.register(instance);
                 }
             } finally { // during an outage too, or the queue would pass tenants that have no copy yet
-                queue.declareForAllTenants(InstanceSpec.of(instance.id())
-                        .inFlight(instance.inFlight())
-                        .filter(instance.filter()));
+                InstanceSpec template = definition.startsAtBeginning()
+                        ? InstanceSpec.of(instance.id())
+                                .inFlight(instance.inFlight())
+                                .filter(instance.filter())
+                        : instance;
+                EngineAccess.find(fanout)
+                        .ifPresent(engine -> engine.declareForRemainingTenants(queue.name(), template));
             }
             return;
         }

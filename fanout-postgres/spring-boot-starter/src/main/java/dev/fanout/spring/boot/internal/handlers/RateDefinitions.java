@@ -66,7 +66,7 @@ final class RateDefinitions {
             Optional<Rate> rate = rateOf(consumer);
             InstanceSpec instance = consumer.instance();
             if (rate.isPresent() && consumer.queue().name().equals(queue.name())) {
-                limited = instance == null || consumer.servesAllTenants()
+                limited = instance == null || consumer.tenants() == ConsumerDefinition.Tenants.ALL
                         ? limited.instanceRate(rate.get())
                         : limited.instanceRate(instance.tenant(), instance.id(), rate.get());
             }

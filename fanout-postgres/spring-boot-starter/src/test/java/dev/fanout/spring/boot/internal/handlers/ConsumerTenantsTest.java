@@ -130,6 +130,68 @@ class ConsumerTenantsTest {
         });
     }
 
+    @FanoutConsumer(queue = "jobs", tenant = "acme", inFlight = "7")
+    static class Acme extends Print {}
+
+    @Test
+    @Tag("core")
+    void the_instance_that_another_application_has_declared_for_a_tenant_keeps_its_items_and_options() {
+        runner(Mail.class).run(mail -> {
+            runner(Acme.class).run(acme -> assertThat(acme).hasNotFailed());
+            place(mail, "acme/1", "beta/1", "default/1");
+            awaitJobs("mail beta/1", "mail default/1");
+            assertThat(engine(mail)
+                            .queue("jobs")
+                            .instances("acme", 1)
+                            .get(0)
+                            .spec()
+                            .inFlight())
+                    .isEqualTo(7);
+
+            runner(Acme.class).run(acme -> awaitJobs("mail beta/1", "mail default/1", "print acme/1"));
+        });
+    }
+
+    @Test
+    void the_copies_of_the_previous_release_are_reported_until_one_deploy_takes_them_over() {
+        runner(Mail.class)
+                .withPropertyValues("tenant=" + FanoutConsumer.ALL_TENANTS)
+                .run(old -> {
+                    old.getBean(QueueConsumers.class).stop();
+                    place(old, "acme/1");
+                });
+        database.execute("update fanout.queue_instance set all_tenants = default");
+
+        runner(Mail.class)
+                .run(context ->
+                        await().atMost(TIMEOUT).until(() -> problems(context).contains("ignored_tenant")));
+        assertThat(JOBS).isEmpty();
+        runner(Mail.class)
+                .withPropertyValues("tenant=" + FanoutConsumer.ALL_TENANTS)
+                .run(context -> awaitJobs("mail acme/1"));
+
+        runner(Mail.class).run(context -> {
+            place(context, "acme/2");
+            awaitJobs("mail acme/1", "mail acme/2");
+            assertThat(problems(context)).isEmpty();
+        });
+    }
+
+    @FanoutConsumer(queue = "jobs", stream = "orders", rate = "1/h")
+    static class SlowMail extends Mail {}
+
+    @Test
+    void the_rate_of_a_bean_does_not_limit_the_instance_of_another_application() {
+        runner(SlowMail.class)
+                .run(mail -> runner(Print.class).run(print -> {
+                    place(mail, "default/1", "acme/1");
+                    awaitJobs("mail default/1", "mail acme/1", "print default/1");
+                    place(mail, "acme/2", "default/2");
+
+                    awaitJobs("mail default/1", "mail acme/1", "print default/1", "print default/2");
+                }));
+    }
+
     @Test
     void two_beans_on_one_queue_serve_the_default_tenant_and_report_the_others() {
         runner(Mail.class, Print.class).run(context -> {
