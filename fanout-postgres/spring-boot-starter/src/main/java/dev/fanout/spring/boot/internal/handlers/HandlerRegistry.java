@@ -227,18 +227,20 @@ public final class HandlerRegistry
             EngineAccess.of(builder)
                     .handlers(defaults.declarations(
                             properties.getProperty("spring.application.name", ""),
-                            handlers.stream().map(HandlerRegistry::describe).toList()));
+                            handlers.stream()
+                                    .map(handler -> describe(handler, defaults))
+                                    .toList()));
         });
     }
 
-    private static HandlerDeclarations.Handler describe(HandlerDefinition handler) {
+    private static HandlerDeclarations.Handler describe(HandlerDefinition handler, DefaultStreams defaults) {
         List<String> classes = handler.methods().stream()
                 .map(method -> method.bean().type().getName())
                 .distinct()
                 .sorted()
                 .toList();
         return new HandlerDeclarations.Handler(
-                handler.name(), classes, handler.stream().isEmpty() ? handler.entities() : Set.of());
+                handler.name(), classes, handler.stream().isEmpty() ? defaults.entitiesOf(handler) : Set.of());
     }
 
     private boolean receivesEvents() {

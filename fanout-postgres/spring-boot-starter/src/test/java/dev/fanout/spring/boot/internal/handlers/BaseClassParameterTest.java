@@ -260,6 +260,28 @@ class BaseClassParameterTest {
         });
     }
 
+    static class Refunds {
+        @FanoutHandler("refunds")
+        void on(Refund refund) {
+            add("refunds", refund);
+        }
+    }
+
+    @Test
+    void a_subclass_whose_entity_type_the_declared_stream_does_not_carry_is_skipped() {
+        ApplicationContextRunner runner = runner(Refunds.class)
+                .withPropertyValues(
+                        "fanout.streams.refunds.entities=refund", "fanout.streams.vouchers.entities=voucher");
+
+        runner.run(first -> assertThat(first).hasNotFailed());
+        runner.run(restarted -> {
+            publish(restarted, new Voucher(), new Refund());
+
+            awaitReceived(Map.of("refunds", List.of(Refund.class)));
+            assertThat(Applications.engine(restarted).status().problems()).isEmpty();
+        });
+    }
+
     @FanoutEvent(type = "payment.bartered", entity = "order", id = "id")
     static class Barter extends Payment {}
 
