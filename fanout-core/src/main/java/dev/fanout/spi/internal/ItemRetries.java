@@ -52,6 +52,7 @@ public interface ItemRetries {
 
     /**
      * Sums up the live items of registered instances that are requeued or stalled, ordered by queue, requeued ones last.
+     * Omits an item that was dead only because a filter rejected it, until it fails.
      *
      * @param attempts the number of deliveries from which an item can be stalled
      * @param failingAge the age from which such an item is stalled if it has failed

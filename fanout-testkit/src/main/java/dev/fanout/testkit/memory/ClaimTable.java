@@ -628,7 +628,19 @@ final class ClaimTable {
         ItemKey key = new ItemKey(entry.item().instance(), entry.item().no());
         undoLog.remove(scheduledRetries, key);
         undoLog.put(retryableAttempts, key, entry.attempts());
-        put(new UnsettledItem(entry.item(), ItemState.WAITING, due, entry.attempts(), 0, entry.cause(), entry.since()));
+        String cause = wasRejected(entry) ? StoredCauses.DEFERRED : entry.cause();
+        put(new UnsettledItem(entry.item(), ItemState.WAITING, due, entry.attempts(), 0, cause, entry.since()));
+    }
+
+    /** Returns whether a requeued item was dead only because a filter rejected it, and has not failed since. */
+    boolean awaitsRelease(UnsettledItem entry) {
+        return wasRejected(entry) && entry.failures() == 0 && entry.cause().equals(StoredCauses.DEFERRED);
+    }
+
+    private boolean wasRejected(UnsettledItem entry) {
+        ItemKey key = new ItemKey(entry.item().instance(), entry.item().no());
+        var mark = rejections.get(key);
+        return mark != null && mark.getKey() >= retryableAttempts.getOrDefault(key, Integer.MAX_VALUE);
     }
 
     /** Overwrites the causes of items whose events are erased, and returns their number. */

@@ -51,7 +51,8 @@ record MemoryItemRetries(MemoryDatabase database, NodeConnection nodeConnection)
                 boolean requeued = database.claims.requeued(entry).isPresent();
                 Duration age = Duration.between(entry.item().since(), now);
                 Duration limit = entry.cause().isEmpty() ? deferredAge : failingAge;
-                if (requeued || (entry.attempts() >= attempts && age.compareTo(limit) >= 0)) {
+                if (!database.claims.awaitsRelease(entry)
+                        && (requeued || (entry.attempts() >= attempts && age.compareTo(limit) >= 0))) {
                     database.queues
                             .instance(entry.item().instance())
                             .filter(row -> !row.removed() && !MemoryInstanceControls.isPaused(database, row))

@@ -1,4 +1,5 @@
 -- Sums up, per queue, the live items that have been dead, and the old items that were delivered repeatedly. Omits what is paused.
+-- Also omits an item that was dead only because a filter rejected it, until it fails.
 -- Parameters: 1 minimum deliveries · 2 minimum age without a failure · 3 minimum age with a failure (both in microseconds)
 -- Returns the queue's name, whether the items were requeued, and their number. Then the tenant, instance, age (microseconds) and
 --   cause of the oldest.
@@ -8,6 +9,7 @@ with stalled as materialized (
     select h.instance, h.retryable_attempt is not null as requeued, count(*) as items, min(h.no) as first
       from ${schema}.queue_held h
      where h.due_at is not null
+       and (h.rejected_attempt >= h.retryable_attempt and h.failures = 0 and h.cause = 'deferred by the handler') is not true
        and (h.retryable_attempt is not null
             or h.attempts >= ?::integer
                and h.enqueued_at <= now() - case when h.cause is null then ?::bigint else ?::bigint end * interval '1 microsecond')
