@@ -210,7 +210,9 @@ public enum ProblemKind {
             Remedy: Repair what its consumer missed. Then run `fanout resolve queue_lost_records QUEUE`."""),
     IGNORED_TENANT(Rule.ERROR_BUT_HEALTHY, """
             A `@FanoutConsumer` without `tenant` missed another tenant's event, because it shares its queue or does not declare it.
-            Remedy: Give the bean a queue of its own and set `stream`, or set `tenant` to `"default"`."""),
+            Or items wait in a tenant's own instance, which no running node declares.
+            Remedy: Give the bean a queue of its own and set `stream`, or set `tenant` to `"default"`. For a tenant's own instance,
+            start its consumer, or deploy once with `ALL_TENANTS`."""),
     ITEMS_SKIPPED(Rule.ERROR_BUT_HEALTHY, """
             A consumer of `ALL_INSTANCES` skipped items without a method.
             Remedy: Add the method and enqueue the events again, or narrow the instances' filters. Then run `fanout

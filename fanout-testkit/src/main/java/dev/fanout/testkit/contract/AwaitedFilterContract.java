@@ -20,6 +20,9 @@ import dev.fanout.spi.internal.EventAttempts;
 import dev.fanout.spi.internal.EventAttempts.Count;
 import dev.fanout.spi.internal.FilterHistories;
 import dev.fanout.spi.internal.FilterHistories.Rejections;
+import dev.fanout.spi.internal.ItemRetries;
+import dev.fanout.spi.internal.ItemRetries.Stalled;
+import dev.fanout.spi.internal.SelectiveClaims;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -103,6 +106,35 @@ abstract class AwaitedFilterContract<T> extends QueueFixture<T> {
         claims.hold(claim(instance, 1), dead);
         assertThat(claims.dead(List.of(instance), 10)).hasSize(1);
         assertThat(histories().rejectedItems(QUEUE, null, null, "", 10)).isEmpty();
+    }
+
+    @Test
+    void a_rejected_item_that_is_requeued_is_not_stalled_until_it_fails() {
+        long instance = registerAndEnqueue(OLD, read(assets(0)).subList(0, 1));
+        Holding dead = new Holding(false, Duration.ZERO, true, 0, "dead");
+        Holding deferred = new Holding(false, Duration.ZERO, false, 0, SelectiveClaims.DEFERRED);
+        List<Claim> item = claim(instance, 1);
+        claims.hold(item, new Holding(true, MINUTE, false, 0, null));
+        histories().rejectItem(item.get(0), "old");
+        claims.hold(item, dead);
+
+        claims.requeue(instance, Optional.empty());
+        assertThat(stalled()).isEmpty();
+        claims.hold(claim(instance, 1), new Holding(false, Duration.ZERO, false, 0, null));
+        assertThat(stalled()).isEmpty();
+        claims.hold(claim(instance, 1), deferred);
+        assertThat(stalled()).isEmpty();
+
+        claims.hold(claim(instance, 1), new Holding(false, Duration.ZERO, false, 0, "down"));
+        assertThat(stalled()).extracting(Stalled::cause).containsExactly("down");
+        claims.hold(claim(instance, 1), dead);
+        claims.requeue(instance, Optional.empty());
+        claims.hold(claim(instance, 1), deferred);
+        assertThat(stalled()).extracting(Stalled::requeued).containsExactly(true);
+    }
+
+    private List<Stalled> stalled() {
+        return store.extension(ItemRetries.class).orElseThrow().stalled(1, Duration.ZERO, Duration.ZERO);
     }
 
     private void park(LogRecord record, @Nullable String rejectedBy) {

@@ -113,6 +113,7 @@ class JitServerTest {
                     Fanout<Connection> fanout = Engines.on(pool, 4).build()) {
                 shop.store().leases().survey();
                 fanout.status();
+                database.execute("update fanout.attachment set drop_behind = true");
                 assertThat(removeOldRecords(shop)).isEqualTo(statistics.isFilled() ? Statistics.RECORDS - 1 : 0);
 
                 // Versions 3 and 4 of each entity are still in queues.
