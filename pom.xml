@@ -36,6 +36,7 @@
     <module>fanout-core/bom</module>
     <module>fanout-postgres</module>
     <module>fanout-testkit</module>
+    <module>fanout-testkit/harness</module>
     <module>fanout-postgres/tests</module>
     <module>fanout-core/micrometer</module>
     <module>fanout-postgres/documents</module>
@@ -175,6 +176,11 @@
       <dependency>
         <groupId>dev.fanout</groupId>
         <artifactId>fanout-testkit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.fanout</groupId>
+        <artifactId>fanout-harness</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -576,7 +582,7 @@
                 <doctitle>fanout API</doctitle>
                 <windowtitle>fanout API</windowtitle>
                 <excludePackageNames>*.internal:*.internal.*:*.autoconfigure</excludePackageNames>
-                <skippedModules>.*-example-.*,.*-tests,.*-docs-.*</skippedModules>
+                <skippedModules>.*-example-.*,.*-tests,.*-docs-.*,fanout-harness</skippedModules>
               </configuration>
             </execution>
           </executions>
@@ -934,9 +940,7 @@
               <!-- most of the testkit, and only tests need it -->
               <excludes>
                 <exclude>dev/fanout/testkit/AppendRecorder.java</exclude>
-                <exclude>dev/fanout/testkit/contract/**</exclude>
                 <exclude>dev/fanout/testkit/memory/**</exclude>
-                <exclude>dev/fanout/testkit/simulation/**</exclude>
               </excludes>
             </configuration>
             <executions>

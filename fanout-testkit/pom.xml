@@ -13,7 +13,7 @@
 
   <artifactId>fanout-testkit</artifactId>
   <name>fanout-testkit</name>
-  <description>Test support for fanout: an embedded PostgreSQL, an in-memory store, fault injection and contract tests.</description>
+  <description>Test support for fanout: an embedded PostgreSQL, an in-memory store, fault injection and a contract test for projections.</description>
 
   <properties>
     <maven.install.skip>false</maven.install.skip>

@@ -27,7 +27,7 @@
   <dependencies>
     <dependency>
       <groupId>dev.fanout</groupId>
-      <artifactId>fanout-testkit</artifactId>
+      <artifactId>fanout-harness</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

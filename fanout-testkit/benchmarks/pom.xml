@@ -36,7 +36,7 @@
     </dependency>
     <dependency>
       <groupId>dev.fanout</groupId>
-      <artifactId>fanout-testkit</artifactId>
+      <artifactId>fanout-harness</artifactId>
     </dependency>
     <!-- the compiler warns of annotations on PGConnection that it can't read -->
     <dependency>

@@ -10,7 +10,7 @@ import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.Wakes;
 import dev.fanout.spi.internal.SharedPolls;
-import dev.fanout.testkit.spi.ForwardingStore;
+import dev.fanout.testkit.internal.ForwardingStore;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;

@@ -5,7 +5,7 @@ import dev.fanout.spi.Appends;
 import dev.fanout.spi.Cursors;
 import dev.fanout.spi.Platform;
 import dev.fanout.spi.Store;
-import dev.fanout.testkit.spi.ForwardingStore;
+import dev.fanout.testkit.internal.ForwardingStore;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;

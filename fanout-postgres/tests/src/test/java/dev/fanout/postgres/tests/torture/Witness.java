@@ -12,7 +12,7 @@ import dev.fanout.spi.LogRecord;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.internal.InstanceProbes;
 import dev.fanout.spi.internal.SelectiveClaims;
-import dev.fanout.testkit.spi.ForwardingStore;
+import dev.fanout.testkit.internal.ForwardingStore;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;

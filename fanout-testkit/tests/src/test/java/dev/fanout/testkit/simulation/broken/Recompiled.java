@@ -49,7 +49,8 @@ final class Recompiled extends ClassLoader {
         Path here = Path.of("").toAbsolutePath();
         return Stream.iterate(here, Path::getParent)
                 .takeWhile(folder -> folder != null)
-                .flatMap(folder -> Stream.of("fanout-core", "fanout-postgres", "fanout-testkit")
+                .flatMap(folder -> Stream.of(
+                                "fanout-core", "fanout-postgres", "fanout-testkit", "fanout-testkit/harness")
                         .map(module ->
                                 folder.resolve(module).resolve("src/main/java").resolve(file)))
                 .filter(Files::exists)

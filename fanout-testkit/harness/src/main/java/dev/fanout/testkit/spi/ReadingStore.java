@@ -8,6 +8,7 @@ import dev.fanout.spi.Cursors;
 import dev.fanout.spi.Log;
 import dev.fanout.spi.Store;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.testkit.internal.ForwardingStore;
 import java.time.Duration;
 import java.util.Optional;
 

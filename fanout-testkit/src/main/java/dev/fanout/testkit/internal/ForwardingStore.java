@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.testkit.spi;
+package dev.fanout.testkit.internal;
 
 import dev.fanout.spi.Attachments;
 import dev.fanout.spi.Claims;
