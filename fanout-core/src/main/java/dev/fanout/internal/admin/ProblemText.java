@@ -68,4 +68,8 @@ final class ProblemText {
         }
         return duration.toSeconds() > 0 || duration.isZero() ? duration.toSeconds() + "s" : duration.toMillis() + "ms";
     }
+
+    static String naming(FailedEvent event) {
+        return ": " + event.entity() + " version " + event.version() + " (" + event.type() + ")";
+    }
 }

@@ -425,7 +425,7 @@ enum BrokenEngine {
 
     AUTOMATIC_RETRY_IS_ERROR(
             "the status lists an event that waits for an automatic retry as an error",
-            "dev.fanout.internal.admin.ChildProblemFinder",
+            "dev.fanout.internal.admin.ParkedProblemFinder",
             "problem(needsOperator, ",
             "problem(true, ",
             "TRUE_STATUS"),

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import static dev.fanout.internal.admin.ProblemText.backlog;
+import static dev.fanout.internal.admin.ProblemText.count;
+import static dev.fanout.internal.runtime.FailureText.statusLine;
+
+import dev.fanout.Rebuild;
+import dev.fanout.Status;
+import dev.fanout.Status.Lag;
+import dev.fanout.Status.Problem;
+import dev.fanout.Status.State;
+import dev.fanout.internal.lag.HandlerOutageStatusStore;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.internal.ProblemKind;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.ToLongFunction;
+
+/**
+ * A child with its partitions and its running rebuild.
+ *
+ * @param isStrict whether a live node declares a strict order for it
+ */
+record ChildStatus(Attachment attachment, List<Status.Child> partitions, Optional<Rebuild> rebuild, boolean isStrict) {
+
+    String name() {
+        return attachment.child();
+    }
+
+    long sum(ToLongFunction<Status.Child> count) {
+        return partitions.stream().mapToLong(count).sum();
+    }
+
+    /** Returns the total backlog, with the age and the state of the worst partition. */
+    Lag lag() {
+        List<Lag> lags = partitions.stream().map(Status.Child::lag).toList();
+        return new Lag(
+                lags.stream().mapToLong(Lag::events).sum(),
+                lags.stream().map(Lag::age).max(Comparator.naturalOrder()).orElse(Duration.ZERO),
+                lags.stream().map(Lag::state).max(Comparator.naturalOrder()).orElse(State.OK));
+    }
+
+    boolean isStuck() {
+        return lag().state() == State.STUCK;
+    }
+
+    /** Returns a problem that is an error once the child is stuck. */
+    Problem delayed(ProblemKind kind, String condition, String cause, String remedy) {
+        return kind.problem(isStuck(), name(), name() + " " + condition + backlog(lag()), cause, remedy);
+    }
+
+    /** Returns the cause of the newest failure that still holds up delivery. */
+    Optional<String> currentFailure() {
+        return failing().stream()
+                .findFirst()
+                .flatMap(Status.Child::failure)
+                .map(failure -> statusLine(failure.cause()));
+    }
+
+    /** Returns the partitions in which a failure still holds up delivery, the newest failure first. */
+    List<Status.Child> failing() {
+        return partitions.stream()
+                .filter(partition -> partition
+                        .failure()
+                        .filter(failure ->
+                                failure.current() || (isStuck() && HandlerOutageStatusStore.isReport(failure)))
+                        .isPresent())
+                .sorted(Comparator.comparing(
+                        partition -> partition.failure().orElseThrow().at(), Comparator.reverseOrder()))
+                .toList();
+    }
+
+    boolean isRebuiltInPlace() {
+        return rebuild.filter(running -> running.form() == Rebuild.Form.IN_PLACE)
+                .isPresent();
+    }
+
+    /** Returns how late the oldest unread event is. */
+    Duration late() {
+        return partitions.stream()
+                .filter(partition -> partition.pending() > 0)
+                .map(partition -> partition.lag().age())
+                .max(Comparator.naturalOrder())
+                .orElse(Duration.ZERO);
+    }
+}

@@ -1,0 +1,256 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import static dev.fanout.internal.admin.ProblemText.backlog;
+import static dev.fanout.internal.admin.ProblemText.duration;
+import static dev.fanout.internal.runtime.FailureText.statusLine;
+
+import dev.fanout.RateLimits;
+import dev.fanout.Status;
+import dev.fanout.Status.Problem;
+import dev.fanout.Status.State;
+import dev.fanout.internal.cluster.NodeCapabilities;
+import dev.fanout.internal.ratelimit.ThrottledChildren;
+import dev.fanout.internal.topology.Announcements;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Lease;
+import dev.fanout.spi.Leases.Node;
+import dev.fanout.spi.Leases.Survey;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.CrashNotes;
+import dev.fanout.spi.internal.EventDiscards;
+import dev.fanout.spi.internal.FailureFacts;
+import dev.fanout.spi.internal.FailureFacts.FailedEvent;
+import dev.fanout.spi.internal.FailureFacts.Failure;
+import dev.fanout.spi.internal.FailureFacts.Kind;
+import dev.fanout.spi.internal.ParkedSelections;
+import dev.fanout.spi.internal.ProblemKind;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Explains why a child is paused, failing or late, and warns before it loses events under {@code dropBehind}. */
+final class DeliveryProblemFinder {
+
+    /** Twice the default of the longest backoff, so an event that keeps failing has failed within this time. */
+    private static final Duration RECENT = Duration.ofMinutes(2);
+
+    /** Precedes the remedy for a late child of which a delivery has failed recently. */
+    static final String FIX_FAILURES = "If deliveries keep failing, fix that first. Otherwise: ";
+
+    static final String FIND_CRASH = "Restart the processes, and look in their logs for an OutOfMemoryError or an exit."
+            + " If an event is the cause, fanout parks it within five deaths.";
+
+    private final Store<?> store;
+    private final Survey survey;
+    private final List<Node> live;
+    private final HeldLogFinder heldLogs;
+    private @Nullable ThrottledChildren throttled;
+
+    DeliveryProblemFinder(Store<?> store, Survey survey, List<Node> live, HeldLogFinder heldLogs) {
+        this.store = store;
+        this.survey = survey;
+        this.live = live;
+        this.heldLogs = heldLogs;
+    }
+
+    Optional<Problem> delivery(ChildStatus child) {
+        String name = child.name();
+        if (child.attachment().paused()) {
+            return Optional.of(child.delayed(
+                    ProblemKind.PAUSED,
+                    "is paused",
+                    "it receives no events until it is resumed",
+                    "Run `fanout resume " + name + "`."));
+        }
+        Set<String> required = NodeCapabilities.requiredToRun(child.attachment(), survey.layout());
+        if (live.stream().noneMatch(node -> Announcements.hasAll(node, required))) {
+            return Optional.of(new UnownedChildProblems(store, survey, live).unowned(child, required));
+        }
+        Optional<String> failure = child.currentFailure();
+        if (failure.isPresent()) {
+            return child.attachment().isCopy()
+                    ? Optional.empty()
+                    : Optional.of(failing(child, child.failing(), failure.get()));
+        }
+        List<Status.Child> hanging = child.partitions().stream()
+                .filter(partition -> hangs(child, partition))
+                .toList();
+        if (!hanging.isEmpty() && !child.attachment().isCopy()) {
+            return Optional.of(failing(child, hanging, "a call does not return"));
+        }
+        Optional<RateLimits.Limit> limit =
+                child.lag().state() == State.BURST ? throttlingLimit(child) : Optional.empty();
+        if (limit.isPresent()) {
+            RateLimits.Target target = limit.get().target();
+            return Optional.of(child.delayed(
+                    ProblemKind.THROTTLED,
+                    "is throttled to " + limit.get().rate(),
+                    "events wait for the rate limit of " + target,
+                    "No action is needed while the lag is acceptable. To double the limit, run `"
+                            + ProblemText.raiseCommand(limit.get()) + "`."));
+        }
+        return switch (child.lag().state()) {
+            case OK -> Optional.empty();
+            case BURST ->
+                Optional.of(lagging(
+                        child,
+                        ProblemKind.LATE,
+                        "is working off a backlog, or is blocked",
+                        "No action is needed while the lag falls: see `fanout watch`."));
+            case STUCK ->
+                Optional.of(lagging(
+                        child,
+                        ProblemKind.STUCK,
+                        "may be slow, blocked or dead",
+                        "Look for a hanging call in the owner's thread dump, and run `fanout doctor`."));
+        };
+    }
+
+    /** Finds a hanging call beside which other entities are delivered, so that its failure is not current. */
+    private boolean hangs(ChildStatus child, Status.Child partition) {
+        Attachment attachment = child.attachment();
+        return partition.lag().state() != State.OK
+                && partition
+                        .failure()
+                        .flatMap(this::age)
+                        .filter(age -> age.compareTo(partition.lag().age()) < 0)
+                        .isPresent()
+                && store.extension(FailureFacts.class).stream()
+                        .flatMap(facts -> facts.read(attachment).stream())
+                        .filter(failure -> failure.kind() == Kind.HANGING
+                                && failure.failed().partition() == partition.partition())
+                        .flatMap(failure -> Stream.ofNullable(failure.event()))
+                        .anyMatch(event ->
+                                store.cursors().gate(attachment, event.entity()).version() < event.version()
+                                        && store.extension(EventDiscards.class).stream()
+                                                .flatMap(discards -> discards.discards(attachment).stream())
+                                                .noneMatch(discard -> discard.accepted()
+                                                        && discard.entity().equals(event.entity())
+                                                        && discard.version() == event.version()));
+    }
+
+    private Optional<Duration> age(Status.Failure failure) {
+        return store.extension(ParkedSelections.class).map(clock -> Duration.between(failure.at(), clock.now()));
+    }
+
+    /** Takes the cause from the row that has the facts, because another failure may have replaced that of the status. */
+    private Problem failing(ChildStatus child, List<Status.Child> partitions, String statusCause) {
+        Optional<Failure> facts = store.extension(FailureFacts.class).stream()
+                .flatMap(stored -> stored.read(child.attachment()).stream())
+                .filter(failure ->
+                        failure.failed().partition() == partitions.get(0).partition())
+                .findFirst();
+        String cause =
+                facts.map(failure -> statusLine(failure.failed().cause())).orElse(statusCause);
+        Kind kind = facts.map(Failure::kind).orElse(Kind.OTHER);
+        String summary = child.name() + " is failing" + backlog(child.lag());
+        String remedy = kind == Kind.HANGING
+                ? "Find the call in the owner's thread dump, and restart that process if the call never returns."
+                : "Fix the cause, which can be in the handler"
+                        + (kind == Kind.HANDLER ? " or an event" : ", an event or the store")
+                        + (child.isStrict()
+                                ? ". fanout retries, and the strict order holds all later events of the partition."
+                                : ". fanout retries, and may park an event that keeps failing.");
+        FailedEvent event = facts.map(Failure::event).orElse(null);
+        if (event != null) {
+            summary += ProblemText.naming(event)
+                    + (kind == Kind.HANGING
+                            ? " hangs"
+                            : ", next retry " + (event.retryIn().isZero() ? "now" : "in " + duration(event.retryIn())));
+            if (child.isStrict()
+                    || (event.suspect()
+                            && partitions.size() == 1
+                            && !Set.of("STREAM", "QUEUE")
+                                    .contains(child.attachment().kind()))) {
+                remedy += " Only if this event can never succeed, " + (kind == Kind.HANGING ? "first " : "")
+                        + "give it up with `" + ProblemText.discardCommand(child.name(), event) + "`.";
+            }
+        }
+        return (kind == Kind.HANDLER ? ProblemKind.HANDLER_FAILING : ProblemKind.STORE_DOWN)
+                .problem(child.isStuck(), child.name(), summary, cause, remedy);
+    }
+
+    /** In a partial outage the cursor advances between the failures, so none of them is current. */
+    private Problem lagging(ChildStatus child, ProblemKind kind, String condition, String remedy) {
+        if (isIsolated(child)) {
+            return child.delayed(
+                    kind,
+                    "is " + kind.id(),
+                    "its owners keep dying at the same place, so its events run one at a time"
+                            + recentFailure(child).map(text -> "; " + text).orElse(""),
+                    FIND_CRASH);
+        }
+        Optional<String> failure = recentFailure(child);
+        return child.delayed(
+                kind,
+                "is " + kind.id(),
+                failure.orElse("no delivery is failing") + "; " + suspect(child, condition),
+                failure.isPresent() ? FIX_FAILURES + remedy : remedy);
+    }
+
+    private boolean isIsolated(ChildStatus child) {
+        CrashNotes notes = store.extension(CrashNotes.class).orElse(null);
+        return notes != null
+                && !Set.of("STREAM", "QUEUE").contains(child.attachment().kind())
+                && survey.leases().stream()
+                        .filter(held -> held.resource().startsWith("child/" + child.name() + "/"))
+                        .map(held -> new Lease(held.resource(), held.node().orElse(0), held.token()))
+                        .anyMatch(lease -> notes.crashes(lease).deaths() >= CrashNotes.DEATHS_TO_ISOLATE);
+    }
+
+    /** Ignores a failure from before the backlog, unless an entity is parked, which can wait hours for its next attempt. */
+    private Optional<String> recentFailure(ChildStatus child) {
+        Duration recent = child.lag().age().compareTo(RECENT) < 0 ? child.lag().age() : RECENT;
+        return child.partitions().stream()
+                .flatMap(partition -> partition.failure().stream())
+                .max(Comparator.comparing(Status.Failure::at))
+                .flatMap(failure -> age(failure)
+                        .filter(age -> age.compareTo(recent) < 0 || child.sum(Status.Child::parked) > 0)
+                        .map(age -> "a delivery failed " + duration(age.isNegative() ? Duration.ZERO : age) + " ago: "
+                                + statusLine(failure.cause())));
+    }
+
+    private Optional<RateLimits.Limit> throttlingLimit(ChildStatus child) {
+        ThrottledChildren known = throttled == null ? ThrottledChildren.read(store) : throttled;
+        throttled = known;
+        return known.limitOf(child.name(), child.isRebuiltInPlace());
+    }
+
+    private String suspect(ChildStatus child, String condition) {
+        TreeSet<String> owners = new TreeSet<>(
+                DefaultInspector.owners(child.name(), survey.layout(), DefaultInspector.leaseOwners(survey))
+                        .values());
+        return owners.isEmpty()
+                ? "no node has taken the child, so the nodes that declare it may be dead or frozen"
+                : "node " + String.join(", ", owners) + " " + condition;
+    }
+
+    /** A delayed child is behind by its delay on purpose, so only the time after the delay counts. */
+    Optional<Problem> retention(ChildStatus child, Optional<Problem> obstacle) {
+        Duration late = child.late();
+        Duration delay = child.attachment().delay();
+        return survey.layout().stream(child.attachment().stream())
+                .filter(stream -> heldLogs.nearsLoss(child.attachment(), late))
+                .map(stream -> ProblemKind.RETENTION_NEAR.problem(
+                        child.name(),
+                        child.name() + " is about to lose events to retention",
+                        "its oldest unread event is " + duration(late.plus(delay)) + " old, and stream " + stream.name()
+                                + " keeps events for "
+                                + duration(survey.layout().retention(stream.no()))
+                                + obstacle.map(found -> "; " + found.cause()).orElse(""),
+                        (child.attachment().paused()
+                                        ? "Run `fanout resume " + child.name() + "`"
+                                        : obstacle.filter(ProblemKind.THROTTLED::is)
+                                                .flatMap(found -> throttlingLimit(child))
+                                                .map(limit -> "Double the limit with `"
+                                                        + ProblemText.raiseCommand(limit) + "`")
+                                                .orElse("Let the child catch up"))
+                                + ", or deploy it without dropBehind."));
+    }
+}

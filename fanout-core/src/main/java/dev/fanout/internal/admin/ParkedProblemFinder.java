@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import static dev.fanout.internal.admin.ProblemText.count;
+import static dev.fanout.internal.runtime.FailureText.statusLine;
+
+import dev.fanout.ChildSpec;
+import dev.fanout.ParkedEntity;
+import dev.fanout.Status;
+import dev.fanout.Status.Problem;
+import dev.fanout.internal.failure.FailurePolicy;
+import dev.fanout.internal.topology.StrictOrderValidator;
+import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.spi.Leases.Survey;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.AttemptLimit;
+import dev.fanout.spi.internal.EventAttempts;
+import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.spi.internal.ScheduledRetries;
+import dev.fanout.spi.internal.ScheduledRetries.Waiting;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Finds a child's parked events, and a strict order that they or a repartition break. */
+final class ParkedProblemFinder {
+
+    /** The number of children for which the cause of a parked entity is read. Each costs a query. */
+    private static final int MAX_CAUSE_QUERIES = 10;
+
+    private final Store<?> store;
+    private final Survey survey;
+    private int causeQueries;
+    private @Nullable List<Waiting> waiting;
+    private @Nullable Map<Integer, AttemptLimit> limits;
+
+    ParkedProblemFinder(Store<?> store, Survey survey) {
+        this.store = store;
+        this.survey = survey;
+    }
+
+    Optional<Problem> orderNotStrict(ChildStatus child) {
+        if (!child.isStrict() || child.attachment().isCopy()) {
+            return Optional.empty();
+        }
+        String name = child.name();
+        String summary = name + " does not get the strict order that it declares";
+        String rebuild = ". Then run `fanout rebuild " + name + "`.";
+        return StrictOrderValidator.spreadStream(survey.layout(), child.attachment())
+                .map(stream -> ProblemKind.ORDER_NOT_STRICT.problem(
+                        name,
+                        summary,
+                        "stream " + stream.name() + " has "
+                                + stream.currentSet().size() + " partitions by entity",
+                        "Run `fanout repartition " + stream.name() + " 1`" + rebuild))
+                .or(() -> child.sum(Status.Child::parked) == 0
+                        ? Optional.empty()
+                        : Optional.of(ProblemKind.ORDER_NOT_STRICT.problem(
+                                name,
+                                summary,
+                                "other entities pass those that were parked without the option",
+                                "Requeue or discard the events that `fanout parked list " + name + "` shows"
+                                        + rebuild)));
+    }
+
+    Optional<Problem> parked(ChildStatus child) {
+        long parked = child.sum(Status.Child::parked);
+        if (parked == 0) {
+            return Optional.empty();
+        }
+        String name = child.name();
+        String cause = "the causes are listed with the parked entities";
+        String command = "parked list";
+        boolean needsOperator = true;
+        if (causeQueries++ < MAX_CAUSE_QUERIES) {
+            List<ParkedEntity> oldest = store.parked().list(child.attachment(), 1);
+            if (!oldest.isEmpty()) {
+                cause = statusLine(oldest.get(0).cause());
+            } else if (child.attachment().kind().equals(ChildSpec.Kind.QUEUE.name())) {
+                cause = "the filter of an instance fails";
+                command = "queue depths";
+            } else {
+                cause = "the events are being requeued or discarded";
+                needsOperator = false;
+            }
+        }
+        String summary = name + " has " + count(parked, "parked event");
+        String remedy = "Run `fanout " + command + " " + name + "`. Fix the cause and requeue, or discard.";
+        AttemptLimit limit = limitOf(child.attachment());
+        if (limit != null && needsOperator && waitingForRetry(child.attachment()) == null) {
+            needsOperator = staysParked(child.attachment());
+        }
+        Waiting retried = waitingForRetry(child.attachment());
+        if (retried != null && retried.others() == 0) {
+            needsOperator = false;
+            summary += ", waiting for an automatic retry";
+            remedy = "Restore what the handler depends on, or deploy a fix."
+                    + (limit == null ? " The retries are automatic for three days, so no requeue is needed." : "");
+        } else if (retried != null) {
+            remedy += " The retry is automatic for only " + retried.automatic() + " of "
+                    + (retried.automatic() + retried.others()) + " entities.";
+        }
+        if (limit != null) {
+            remedy += " After " + count(limit.calls(), "failed call") + " (maxAttempts), "
+                    + (limit.hasFallback()
+                            ? "an event goes to the fallback, and a retry or requeue then runs only the fallback."
+                            : "an event stays parked, and each requeue allows one more call.");
+        }
+        return Optional.of(ProblemKind.PARKED_EVENTS.problem(needsOperator, name, summary, cause, remedy));
+    }
+
+    /**
+     * Counts the waiting entities again, and returns whether one entity was parked both before and after that. A fallback
+     * can release an entity within milliseconds, so the first count may lack it only because it had left.
+     */
+    private boolean staysParked(Attachment attachment) {
+        List<ParkedEntity> oldest = store.parked().list(attachment, 1);
+        waiting = null;
+        return waitingForRetry(attachment) != null
+                || oldest.stream()
+                        .anyMatch(before -> store.parked()
+                                .find(attachment, before.entity())
+                                .filter(after -> after.version() == before.version())
+                                .isPresent());
+    }
+
+    /** Reads the stored limit, because this process may not declare the child. */
+    private @Nullable AttemptLimit limitOf(Attachment attachment) {
+        if (limits == null) {
+            limits = store.extension(EventAttempts.class)
+                    .map(EventAttempts::limits)
+                    .orElse(Map.of());
+        }
+        return limits.get(attachment.no());
+    }
+
+    private @Nullable Waiting waitingForRetry(Attachment attachment) {
+        if (waiting == null) {
+            waiting = store.extension(ScheduledRetries.class)
+                    .map(retries -> retries.waiting(FailurePolicy.TRANSIENT_SCHEDULE.size(), FailurePolicy.STALE_AFTER))
+                    .orElse(List.of());
+        }
+        return waiting.stream()
+                .filter(one -> one.attachment() == attachment.no())
+                .findAny()
+                .orElse(null);
+    }
+}

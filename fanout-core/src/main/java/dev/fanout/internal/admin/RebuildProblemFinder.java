@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.admin;
+
+import static dev.fanout.internal.admin.ProblemText.count;
+import static dev.fanout.internal.admin.ProblemText.duration;
+import static dev.fanout.internal.runtime.FailureText.firstLine;
+
+import dev.fanout.Rebuild;
+import dev.fanout.Status;
+import dev.fanout.Status.Problem;
+import dev.fanout.internal.rebuild.RebuildCoordinator;
+import dev.fanout.internal.topology.Announcements;
+import dev.fanout.spi.Leases.Node;
+import dev.fanout.spi.Leases.Survey;
+import dev.fanout.spi.Store;
+import dev.fanout.spi.internal.FailureFacts;
+import dev.fanout.spi.internal.FailureFacts.FailedEvent;
+import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.spi.internal.Promotions;
+import dev.fanout.spi.internal.RebuildProblems;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the children whose rebuild fails or cannot switch, and those that need one. */
+final class RebuildProblemFinder {
+
+    private final Store<?> store;
+    private final Survey survey;
+    private final List<Node> live;
+    private @Nullable List<String> unconfirmed;
+
+    RebuildProblemFinder(Store<?> store, Survey survey, List<Node> live) {
+        this.store = store;
+        this.survey = survey;
+        this.live = live;
+    }
+
+    Optional<Problem> rebuildFailure(ChildStatus child) {
+        boolean inPlace = child.isRebuiltInPlace();
+        boolean backfilling = inPlace || child.attachment().isCopy();
+        Optional<String> stalled = child.rebuild().flatMap(RebuildCoordinator::failure);
+        if (inPlace && stalled.isPresent()) {
+            return Optional.of(RebuildProblems.resetFailing(child.name(), firstLine(stalled.get())));
+        }
+        String name = child.attachment().declared();
+        Optional<FailedEvent> held = backfilling && stalled.isEmpty() ? heldAt(child) : Optional.empty();
+        String discard = held.filter(event ->
+                        child.isStrict() || (event.suspect() && child.failing().size() == 1))
+                .map(event -> " Only if the event can never succeed, continue without it: `"
+                        + ProblemText.discardCommand(child.name(), event) + "`.")
+                .orElse("");
+        return stalled.or(() -> backfilling && !child.attachment().paused() ? child.currentFailure() : Optional.empty())
+                .map(cause -> ProblemKind.REBUILD_FAILING.problem(
+                        backfilling && (stalled.isPresent() || child.isStuck()),
+                        child.name(),
+                        "the rebuild of " + name + " is failing"
+                                + held.map(ProblemText::naming).orElse(""),
+                        firstLine(cause),
+                        "Fix the cause; the rebuild retries by itself. To give up, run `fanout rebuild --cancel " + name
+                                + "`." + discard));
+    }
+
+    /** Returns the event that holds a rebuild, or has failed last. */
+    private Optional<FailedEvent> heldAt(ChildStatus child) {
+        return store.extension(FailureFacts.class).stream()
+                .flatMap(facts -> facts.read(child.attachment()).stream())
+                .filter(failure -> child.failing().stream()
+                        .limit(1)
+                        .anyMatch(one -> one.partition() == failure.failed().partition()))
+                .flatMap(failure -> Stream.ofNullable(failure.event()))
+                .findFirst();
+    }
+
+    /** A generation keeps the delay that it started with, and so trails a child whose delay was shortened. */
+    Optional<Problem> postponedSwitch(ChildStatus child) {
+        if (child.rebuild()
+                .filter(rebuild -> rebuild.form() == Rebuild.Form.BESIDE && rebuild.state() == Rebuild.State.FILLING)
+                .isEmpty()) {
+            return Optional.empty();
+        }
+        String name = child.name();
+        Duration delay = child.attachment().delay();
+        return survey.layout().attachments().stream()
+                .filter(other -> other.declared().equals(name) && other.delay().compareTo(delay) > 0)
+                .findFirst()
+                .map(generation -> ProblemKind.REBUILD_STALLED.problem(
+                        name,
+                        "the rebuild of " + name + " cannot switch while events keep arriving",
+                        "the child's delay was shortened to " + duration(delay) + ", but " + generation.child()
+                                + " keeps " + duration(generation.delay()),
+                        "Run `fanout rebuild --cancel " + name + "`, and start the rebuild again."));
+    }
+
+    Optional<Problem> incomplete(ChildStatus child) {
+        if (child.partitions().stream().noneMatch(Status.Child::needsRebuild)
+                || child.attachment().isCopy()) {
+            return Optional.empty();
+        }
+        String name = child.name();
+        if (child.rebuild().isPresent()) {
+            return Optional.of(ProblemKind.REBUILDING.problem(
+                    name,
+                    name + " is being rebuilt",
+                    firstLine(child.rebuild().get().toString()),
+                    "Its store is incomplete until the rebuild ends: see `fanout rebuild --follow " + name + "`."));
+        }
+        long lost = child.sum(Status.Child::lost);
+        String cause = lost > 0
+                ? "retention removed " + count(lost, "event") + " before the child read them"
+                : child.partitions().stream()
+                        .flatMap(partition -> partition.drill().flatMap(Status.Drill::difference).stream())
+                        .findFirst()
+                        .map(difference -> "a drill found a difference: " + firstLine(difference))
+                        .orElse(
+                                "it may lack events for one of these reasons: a release or service with another filter passed them, "
+                                        + "its store was emptied, the database was restored, or a rebuild was cancelled or forced");
+        if (store.history()
+                .latest(name)
+                .filter(last -> last.form() == Rebuild.Form.IN_PLACE && last.state() == Rebuild.State.CANCELLED)
+                .isPresent()) {
+            cause += ". Its last rebuild was cancelled: " + RebuildProblems.AFTER_CANCEL;
+        }
+        ProblemKind kind = lost > 0 ? ProblemKind.LOST_RECORDS : ProblemKind.NEEDS_REBUILD;
+        String resolve = "`fanout resolve " + kind.id();
+        String remedy = "Run `fanout rebuild " + name + "`, or accept the loss with " + resolve + " " + name + "`.";
+        if (Set.of("STREAM", "QUEUE").contains(child.attachment().kind())
+                || live.stream().anyMatch(node -> Announcements.lacksReset(node, name))) {
+            remedy = "Check its effects, because it has no reset() for a rebuild. Then accept the loss with "
+                    + resolve + " " + name + "`, or for every child with " + resolve
+                    + " --all`. Resolving delivers no missed event.";
+        }
+        if (unconfirmed == null) {
+            unconfirmed = store.extension(Promotions.class)
+                    .map(Promotions::unconfirmed)
+                    .orElse(List.of());
+        }
+        if (unconfirmed.contains(name)) {
+            cause = "the database was restored, upgraded or moved, and fanout cannot know whether commits were lost";
+            remedy =
+                    "After a planned upgrade or switchover that lost nothing, run `fanout upgraded` once for all children."
+                            + " After a restore or failover: " + remedy;
+        }
+        return Optional.of(kind.problem(name, name + " needs a rebuild", cause, remedy));
+    }
+}
