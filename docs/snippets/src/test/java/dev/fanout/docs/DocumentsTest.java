@@ -101,8 +101,8 @@ class DocumentsTest {
     }
 
     @Test
-    void the_guide_and_the_api_state_the_same_guarantees() throws IOException {
-        List<String> guide = Files.readAllLines(ROOT.resolve("docs/guide/how-it-works.md")).stream()
+    void the_manual_and_the_api_state_the_same_guarantees() throws IOException {
+        List<String> manual = Files.readAllLines(ROOT.resolve("docs/reference/guarantees.md")).stream()
                 .dropWhile(line -> !line.equals("## Guarantees"))
                 .skip(1)
                 .takeWhile(line -> !line.startsWith("## "))
@@ -110,6 +110,6 @@ class DocumentsTest {
                 .map(line -> "<li>" + line.substring(2).replaceAll("`([^`]*)`", "{@code $1}"))
                 .toList();
         String api = Files.readString(ROOT.resolve("fanout-core/src/main/java/dev/fanout/Fanout.java"));
-        assertThat(api.replaceAll("\\s+\\* +", " ")).contains("<ul> " + String.join(" ", guide) + " </ul>");
+        assertThat(api.replaceAll("\\s+\\* +", " ")).contains("<ul> " + String.join(" ", manual) + " </ul>");
     }
 }
