@@ -5,7 +5,7 @@ import { defineConfig } from 'vitepress';
 
 const JAVADOC = /^\/api\//;
 
-// Each section of the table of contents is a group of the sidebar, and each subsection a group within it.
+// Each section of the index is a group of the sidebar, and each subsection a group within it.
 function groups(markdown, marker) {
   return markdown
     .split(new RegExp(`^${marker} `, 'm'))
@@ -19,7 +19,7 @@ function groups(markdown, marker) {
     });
 }
 
-const sidebar = groups(fs.readFileSync('pages/contents.md', 'utf8'), '##');
+const sidebar = groups(fs.readFileSync('pages/index.md', 'utf8'), '##');
 
 function diagrams(markdown) {
   const fence = markdown.renderer.rules.fence;

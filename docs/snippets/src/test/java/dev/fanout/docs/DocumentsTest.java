@@ -46,10 +46,10 @@ class DocumentsTest {
     @Test
     void the_index_lists_every_page() throws IOException {
         Path docs = ROOT.resolve("docs");
-        String index = Files.readString(docs.resolve("contents.md"));
+        String index = Files.readString(docs.resolve("README.md"));
         assertThat(SnippetsTest.documents())
-                .filteredOn(page -> !page.endsWith("README.md") && !page.endsWith("contents.md"))
-                .as("pages that docs/contents.md must list")
+                .filteredOn(page -> !page.endsWith("README.md"))
+                .as("pages that docs/README.md must list")
                 .allMatch(page -> index.contains("](" + docs.relativize(page) + ")"));
     }
 
