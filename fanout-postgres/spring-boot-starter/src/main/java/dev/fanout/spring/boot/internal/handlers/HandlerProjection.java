@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import dev.fanout.Event;
+import dev.fanout.Generations;
+import dev.fanout.Outcome;
+import dev.fanout.Projection;
+import dev.fanout.TransactionalProjection;
+import dev.fanout.spi.ProjectionAdapter;
+import dev.fanout.spi.internal.engine.SeparateCommits;
+import dev.fanout.spring.boot.FanoutHandler;
+import dev.fanout.spring.boot.internal.transaction.JoiningAttributeSource;
+import dev.fanout.spring.boot.internal.transaction.SpringDeliveryInterceptor;
+import java.sql.Connection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Calls the {@link FanoutHandler} methods with one name. It obtains their beans on first use. Thread-safe. */
+sealed class HandlerProjection
+        implements Projection, TransactionalProjection<Connection>, ProjectionAdapter, SeparateCommits
+        permits ListHandlerProjection {
+
+    private final List<FanoutHandlerMethod> methods;
+    private final @Nullable NamedReset reset;
+    private final SkippedErasures erasures;
+    private final ManagerCheck managers;
+    private volatile @Nullable Map<String, Target> targets;
+
+    record Target(
+            Object instance,
+            InvocableMethod method,
+            @Nullable FallbackMethod fallback,
+            FanoutHandlerMethod declared) {
+
+        Outcome handle(Event event, @Nullable Connection tx) throws Exception {
+            return declared.requiresNew()
+                    ? JoiningAttributeSource.join(declared.handler().method(), () -> method.handle(instance, event, tx))
+                    : method.handle(instance, event, tx);
+        }
+    }
+
+    HandlerProjection(
+            List<FanoutHandlerMethod> methods,
+            @Nullable NamedReset reset,
+            SkippedErasures erasures,
+            ManagerCheck managers) {
+        this.methods = methods;
+        this.reset = reset;
+        this.erasures = erasures;
+        this.managers = managers;
+    }
+
+    private FanoutHandlerMethod first() {
+        return methods.get(0);
+    }
+
+    /** Obtains and checks the beans. */
+    void resolve() {
+        targets();
+        if (reset != null) {
+            reset.invocable(first().transactional());
+        }
+    }
+
+    @Override
+    public boolean commitsSeparately() {
+        return managers.usesAnotherManager();
+    }
+
+    @Override
+    public boolean canReset() {
+        return reset != null;
+    }
+
+    @Override
+    public @Nullable Generations<?> generations() {
+        return null;
+    }
+
+    @Override
+    public void reset() throws Exception {
+        reset(null);
+    }
+
+    @Override
+    public void reset(@Nullable Connection tx) throws Exception {
+        if (reset == null) {
+            throw first().bean()
+                    .refused("it cannot be emptied for a rebuild; add an @OnReset(\"" + first().name() + "\") method");
+        }
+        reset.invocable(first().transactional()).reset(reset.bean().instance(), tx);
+        erasures.storeEmptied();
+    }
+
+    /** Takes no lock, because creating a bean takes the container's. */
+    Map<String, Target> targets() {
+        Map<String, Target> known = targets;
+        if (known == null) {
+            known = new HashMap<>();
+            for (FanoutHandlerMethod method : methods) {
+                Object instance = method.bean().instance();
+                if (method.transactional()) {
+                    InvocableMethod.warnOfRetryAdvice(
+                            method.bean(),
+                            DeclaredBean.targetClass(instance),
+                            method.handler().method());
+                }
+                if (method.requiresNew()) {
+                    Objects.requireNonNull(method.transaction()).prepareToJoin();
+                }
+                InvocableMethod invocable = method.handler().invocableOn(method.bean(), instance);
+                FallbackMethod fallback = method.fallback();
+                fallback = fallback == null ? null : fallback.invocableOn(method.bean(), instance);
+                for (var payload : method.payloads().entrySet()) {
+                    Class<?> type = payload.getValue();
+                    FallbackMethod typed = fallback == null ? null : fallback.decodingTo(type);
+                    known.put(payload.getKey(), new Target(instance, invocable.decodingTo(type), typed, method));
+                }
+            }
+            targets = known;
+        }
+        return known;
+    }
+
+    @Override
+    public Outcome apply(Event event) throws Exception {
+        return handle(event, null);
+    }
+
+    @Override
+    public Outcome apply(Event event, Connection tx) throws Exception {
+        return SpringDeliveryInterceptor.flushAfter(event, handle(event, tx));
+    }
+
+    private Outcome handle(Event event, @Nullable Connection tx) throws Exception {
+        erasures.check(event);
+        Target target = targets().get(event.type());
+        return target == null
+                ? Outcome.skip("no @FanoutHandler method handles the type " + event.type())
+                : target.handle(event, tx);
+    }
+
+    /** Skips an event without a method, as {@link #handle} does. */
+    void fallBack(Event event, String cause, @Nullable Connection tx) throws Exception {
+        erasures.check(event);
+        Target target = targets().get(event.type());
+        if (target != null) {
+            Objects.requireNonNull(target.fallback()).call(target.instance(), event, cause, tx);
+            SpringDeliveryInterceptor.flushAfter(event, Outcome.applied());
+        }
+    }
+}
