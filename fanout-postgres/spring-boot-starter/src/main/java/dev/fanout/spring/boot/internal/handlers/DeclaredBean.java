@@ -20,9 +20,6 @@ import org.springframework.beans.factory.FactoryBean;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.convert.DurationStyle;
-import org.springframework.core.annotation.MergedAnnotation;
-import org.springframework.core.annotation.MergedAnnotations;
-import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.core.env.PropertyResolver;
 import org.springframework.util.ClassUtils;
 
@@ -71,16 +68,6 @@ record DeclaredBean(
             return annotation == FanoutProjection.class ? annotation.cast(sink.annotation()) : null;
         }
         return factory.findAnnotationOnBean(name, annotation, false);
-    }
-
-    /** Finds an annotation in the same places, with the composed annotations that carry it. */
-    <A extends Annotation> MergedAnnotation<A> mergedAnnotation(Class<A> annotation) {
-        var onClass =
-                MergedAnnotations.from(type, SearchStrategy.TYPE_HIERARCHY).get(annotation);
-        Method method = factoryMethod();
-        return onClass.isPresent() || method == null
-                ? onClass
-                : MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY).get(annotation);
     }
 
     /** Returns the {@code @Bean} method or other factory method that creates the bean, if any. */

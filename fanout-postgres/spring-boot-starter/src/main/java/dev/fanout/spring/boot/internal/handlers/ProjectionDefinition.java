@@ -9,11 +9,8 @@ import dev.fanout.TransactionalProjection;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.internal.handlers.InvocableMethod.Role;
 import dev.fanout.spring.boot.internal.sinks.ConfiguredSink;
-import java.lang.reflect.Method;
 import java.sql.Connection;
-import java.util.stream.Stream;
 import org.springframework.core.ResolvableType;
-import org.springframework.core.annotation.AliasFor;
 
 /** Translates a {@link FanoutProjection} annotation into the declaration of a child. */
 record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, BeanProjection projection) {
@@ -21,8 +18,7 @@ record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, Bean
     static ProjectionDefinition of(DeclaredBean bean, FanoutProjection annotation) {
         Role role = role(bean, annotation);
         EventRoutes methods = EventRoutes.of(bean, bean.type(), role, ProjectionTarget.interfaceOf(bean.type(), role));
-        boolean perEvent = sourceOf("transactionPerEvent", bean, annotation).transactionPerEvent();
-        ChildSpec<Connection> child = options(bean, annotation, methods, perEvent);
+        ChildSpec<Connection> child = options(bean, annotation, methods);
         boolean rebuildsInPlace = methods.canReset() && !Generations.class.isAssignableFrom(bean.type());
         SkippedErasures erasures = new SkippedErasures(bean, methods, child.name(), rebuildsInPlace);
         ManagerCheck managers = new ManagerCheck(
@@ -33,7 +29,7 @@ record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, Bean
         BeanProjection projection =
                 BeanProjection.of(new BeanProjection.Declared(bean, role, methods, erasures, managers));
         if (role != Role.TRANSACTIONAL) {
-            if (perEvent) {
+            if (annotation.transactionPerEvent()) {
                 throw bean.refused("transactionPerEvent needs a transactional projection; set transactional = true,"
                         + " or remove transactionPerEvent");
             }
@@ -73,8 +69,7 @@ record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, Bean
                 : Role.PROJECTION;
     }
 
-    private static ChildSpec<Connection> options(
-            DeclaredBean bean, FanoutProjection annotation, EventRoutes methods, boolean perEvent) {
+    private static ChildSpec<Connection> options(DeclaredBean bean, FanoutProjection annotation, EventRoutes methods) {
         ChildSpec<Connection> child = ChildAttributes.named(bean, bean.toString(), "name", annotation.name())
                 .renamedFrom(annotation.renamedFrom())
                 .required("stream", annotation.stream(), ChildSpec::of)
@@ -86,39 +81,15 @@ record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, Bean
                 .concurrency(annotation.concurrency())
                 .optional("filterFunction", annotation.filterFunction(), ChildSpec::filter)
                 .fromBeginning(annotation.fromBeginning())
-                .fromHistory(sourceOf("fromHistory", bean, annotation).fromHistory())
-                .timeout(sourceOf("timeout", bean, annotation).timeout())
-                .transactionPerEvent(perEvent)
-                .strictOrder(sourceOf("strictOrder", bean, annotation).strictOrder())
-                .joins(sourceOf("joins", bean, annotation).joins())
+                .fromHistory(annotation.fromHistory())
+                .timeout(annotation.timeout())
+                .transactionPerEvent(annotation.transactionPerEvent())
+                .strictOrder(annotation.strictOrder())
+                .joins(annotation.joins())
                 .child()
                 .retryTransientFailures(annotation.retryTransientFailures());
         Filter filter = bean.attribute("filter", annotation.filter(), methods::filter);
         child = filter.equals(Filter.anyType()) ? child : child.filter(filter);
         return annotation.latestOnly() ? child.latestOnly() : child;
-    }
-
-    /**
-     * Returns the annotation to read an attribute from. Spring 6 would take a composed annotation's unrelated attribute of the
-     * same name, so the merged annotation counts only if the attribute has an alias.
-     */
-    private static FanoutProjection sourceOf(String attribute, DeclaredBean bean, FanoutProjection merged) {
-        var composed = bean.mergedAnnotation(FanoutProjection.class).getMetaSource();
-        if (composed == null) {
-            return merged;
-        }
-        boolean hasAlias = composed.getMetaTypes().stream()
-                .flatMap(type -> Stream.of(type.getDeclaredMethods()))
-                .anyMatch(method -> isAliasFor(attribute, method));
-        return hasAlias ? merged : composed.getType().getAnnotation(FanoutProjection.class);
-    }
-
-    private static boolean isAliasFor(String attribute, Method method) {
-        AliasFor alias = method.getAnnotation(AliasFor.class);
-        if (alias == null || alias.annotation() != FanoutProjection.class) {
-            return false;
-        }
-        String target = alias.attribute().isEmpty() ? alias.value() : alias.attribute();
-        return attribute.equals(target.isEmpty() ? method.getName() : target);
     }
 }

@@ -27,7 +27,6 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.context.annotation.Bean;
 import org.springframework.core.annotation.AliasFor;
 
 @FanoutTest
@@ -62,31 +61,6 @@ class ProjectionAttributesTest {
     }
 
     @Retention(RetentionPolicy.RUNTIME)
-    @FanoutProjection(name = "composed", stream = "orders", concurrency = "2")
-    @interface ReadModel {
-        String timeout() default "not for fanout";
-
-        boolean transactionPerEvent() default true;
-
-        boolean strictOrder() default true;
-    }
-
-    @Retention(RetentionPolicy.RUNTIME)
-    @ReadModel
-    @interface Report {}
-
-    @Report
-    static class ComposedTwice extends Plain {}
-
-    static class ComposedOnMethod {
-        @Bean
-        @ReadModel
-        Plain plain() {
-            return new Plain();
-        }
-    }
-
-    @Retention(RetentionPolicy.RUNTIME)
     @FanoutProjection(name = "aliased", stream = "orders")
     @interface Limited {
         @AliasFor(annotation = FanoutProjection.class, attribute = "timeout")
@@ -101,9 +75,6 @@ class ProjectionAttributesTest {
 
     @Limited(transactionPerEvent = true)
     static class AliasedExternal extends Plain {}
-
-    @ReadModel
-    static class Composed extends Plain {}
 
     static class Plain {
         @OnEvent("order.placed")
@@ -175,11 +146,5 @@ class ProjectionAttributesTest {
         runner(database.pool(6), AliasedTimeout.class)
                 .run(context ->
                         assertThat(context).getFailure().hasStackTraceContaining("correct the attribute timeout"));
-    }
-
-    @ParameterizedTest
-    @ValueSource(classes = {Composed.class, ComposedTwice.class, ComposedOnMethod.class})
-    void a_composed_annotation_keeps_its_own_attributes(Class<?> bean, TestDatabase database) {
-        runner(database.pool(6), bean).run(context -> assertThat(context).hasNotFailed());
     }
 }
