@@ -24,7 +24,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.core.env.Environment;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -47,30 +46,22 @@ public final class FanoutConsoleAutoConfiguration {
     @ConditionalOnMissingClass(CONSOLE)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
     @ConditionalOnSwitch(name = ENABLED)
-    InitializingBean fanoutConsoleDependencyCheck(Environment environment) {
-        return () -> cannotMount(
-                environment,
-                ENABLED + " is true, but the console is not on the class path: "
-                        + "add the dependency dev.fanout:fanout-console");
+    InitializingBean fanoutConsoleDependencyCheck() {
+        return () -> {
+            throw new StartRefusedException(ENABLED + " is true, but the console is not on the class path: "
+                    + "add the dependency dev.fanout:fanout-console");
+        };
     }
 
     @Bean
     @Lazy(false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
     @ConditionalOnSwitch(name = ENABLED)
-    InitializingBean fanoutConsoleWebFluxCheck(Environment environment) {
-        return () -> cannotMount(
-                environment,
-                ENABLED + " is true, but the console cannot be mounted in a WebFlux "
-                        + "application: remove the property and run the command 'fanout console' instead");
-    }
-
-    /** Only warns for spellings such as {@code yes}, with which earlier releases started. */
-    private static void cannotMount(Environment environment, String message) {
-        if ("true".equalsIgnoreCase(environment.getProperty(ENABLED))) {
-            throw new StartRefusedException(message);
-        }
-        LOG.warn(message);
+    InitializingBean fanoutConsoleWebFluxCheck() {
+        return () -> {
+            throw new StartRefusedException(ENABLED + " is true, but the console cannot be mounted in a WebFlux "
+                    + "application: remove the property and run the command 'fanout console' instead");
+        };
     }
 
     /** Does not fail, because tests and workers often share the web application's configuration. */

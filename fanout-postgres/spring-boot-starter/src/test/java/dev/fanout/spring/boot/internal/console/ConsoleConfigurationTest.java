@@ -68,13 +68,14 @@ class ConsoleConfigurationTest {
     }
 
     @Test
-    void another_spelling_of_true_mounts_it_or_only_warns(CapturedOutput output) {
+    void another_spelling_of_true_mounts_it_or_refuses_the_start() {
         WebApplicationContextRunner enabled = servlet.withPropertyValues("fanout.console.enabled=yes");
 
         enabled.run(context -> assertThat(context).hasSingleBean(ServletRegistrationBean.class));
         enabled.withClassLoader(new FilteredClassLoader(Console.class))
-                .run(context -> assertThat(context).hasNotFailed());
-        assertThat(output.getAll()).contains("add the dependency dev.fanout:fanout-console");
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasMessageContaining("add the dependency dev.fanout:fanout-console"));
     }
 
     @Test
