@@ -325,7 +325,7 @@ class SinkPropertiesTest {
     }
 
     @Test
-    void an_environment_variable_sets_the_same_name_and_an_earlier_duplicate_is_reported() {
+    void an_environment_variable_sets_the_same_name() {
         String name = StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME;
         Map<String, Object> variables = Map.of(
                 "FANOUT_KAFKA_ORDERSTOKAFKA_TOPIC", "staging",
@@ -333,8 +333,6 @@ class SinkPropertiesTest {
                 "FANOUT_STREAMS_PAIDINVOICES_PARTITIONS", "2",
                 "FANOUT_AUDITS_ORDERSEARCH_ENABLED", "true",
                 "FANOUT_RATELIMITS_ORDERSTOKAFKA_RATE", "5/s");
-        bare.withPropertyValues("fanout.kafka.orderstokafka.stream=orders")
-                .run(context -> assertThat(context).hasNotFailed());
         bare.withPropertyValues(
                         "fanout.kafka.orders-to-kafka.stream=orders",
                         "fanout.opensearch.order-search.stream=orders",
@@ -354,10 +352,6 @@ class SinkPropertiesTest {
                             .map(Children.Child::name)
                             .contains("orders-to-kafka", "order-search")
                             .doesNotContain("orderstokafka", "ordersearch");
-                    assertThat(Contexts.engine(context).status().problems())
-                            .filteredOn(problem -> problem.kind().equals("duplicate_child"))
-                            .singleElement()
-                            .satisfies(problem -> assertThat(problem.remedy()).contains("fanout detach orderstokafka"));
                 });
     }
 

@@ -5,7 +5,6 @@ import dev.fanout.Fanout;
 import dev.fanout.spring.boot.internal.ConditionalOnSwitch;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import dev.fanout.spring.boot.internal.HandlerChecks;
-import dev.fanout.spring.boot.internal.RelaxedNames;
 import dev.fanout.spring.boot.internal.SinkProperties;
 import dev.fanout.spring.boot.internal.StatusWarnings;
 import dev.fanout.spring.boot.internal.handlers.HandlerRegistry;
@@ -103,11 +102,7 @@ public final class FanoutHandlersAutoConfiguration {
             ConfigurableListableBeanFactory factory,
             Fanout<?> fanout,
             FanoutProperties properties,
-            StatusWarnings warnings,
-            Environment environment) {
-        if (!properties.appendOnly()) {
-            RelaxedNames.reportDuplicates(fanout, environment);
-        }
+            StatusWarnings warnings) {
         warnings.reportTo(fanout);
         return new HandlerChecks(factory, fanout.codec(), warnings, properties.appendOnly());
     }
