@@ -84,9 +84,6 @@ class SpringPagesTest {
             collect(prefix, type, declared);
         }
 
-        // A public record gains no component, so PropertyMapping binds this one.
-        declared.put("fanout.streams.<name>.including", IN_WORDS);
-
         // The page gives these defaults once. ConfigurationTest compares them with the engine's, and
         // FanoutPropertiesTest compares the engine's with the properties'.
         Set<String> settings = optionsAsProperties("## Settings", "fanout.").keySet();

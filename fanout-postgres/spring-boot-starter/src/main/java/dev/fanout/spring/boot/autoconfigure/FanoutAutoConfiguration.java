@@ -126,7 +126,6 @@ public final class FanoutAutoConfiguration {
 
         FanoutBuilder<Connection> builder = Fanout.builder(build(store, context));
         PropertyMapping.apply(properties, builder);
-        PropertyMapping.applyInclusions(context.getEnvironment(), builder);
         context.getBeanProvider(Codec.class).ifAvailable(builder::codec);
         builder.addListener(listeners.asListener());
         context.getBeanProvider(FanoutCustomizer.class).orderedStream().forEach(each -> each.customize(builder));

@@ -138,6 +138,7 @@ public record FanoutProperties(
      * @param retention Time for which the log keeps events that every child has read. By default fanout.stream-retention.
      * @param history Events that stay in the history: all, latest, or a window such as 7d. By default the stored
      *     policy, or all.
+     * @param including Streams whose earlier and later events this stream also carries.
      */
     public record Stream(
             @DefaultValue List<String> entities,
@@ -145,7 +146,8 @@ public record FanoutProperties(
             @DefaultValue("entity") Partitioner partitioner,
             @DefaultValue("0") int lane,
             @Nullable Duration retention,
-            @Nullable String history) {}
+            @Nullable String history,
+            @DefaultValue List<String> including) {}
 
     /**
      * A definition of documents.

@@ -11,20 +11,9 @@ import dev.fanout.postgres.MigrationMode;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.spi.internal.engine.EngineAccess;
 import java.time.Duration;
-import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
-import org.springframework.boot.context.properties.bind.Bindable;
-import org.springframework.boot.context.properties.bind.Binder;
-import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
-import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
-import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
-import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
-import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
-import org.springframework.core.env.Environment;
 import org.springframework.util.unit.DataSize;
 
 /** Applies the properties to the builders. When a builder rejects a value, the exception names the property. */
@@ -63,49 +52,24 @@ public final class PropertyMapping {
         }
         builder.settings(settings(from)).lagLimits(lagLimits(from));
         new Target<>(builder).set("node-name", from.nodeName(), FanoutBuilder::nodeName);
-        from.streams().forEach((name, stream) -> {
-            StreamSpec spec = stream(name, stream);
-            builder.stream(name, unused -> spec);
-        });
+        from.streams().forEach((name, stream) -> declare(name, stream, builder));
     }
 
-    /**
-     * Applies {@code fanout.streams.NAME.including}, which the released record of a stream's properties lacks.
-     *
-     * @param environment has the properties
-     * @param builder the builder of the engine
-     */
-    public static void applyInclusions(Environment environment, FanoutBuilder<?> builder) {
-        Map<String, ConfigurationPropertyName> keys = new TreeMap<>();
-        for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
-            if (source instanceof IterableConfigurationPropertySource names) {
-                names.stream()
-                        .filter(PropertyMapping::isIncluding)
-                        .forEach(name -> keys.put(name.getElement(2, Form.ORIGINAL), name.chop(4)));
-            }
+    /** Applies {@code including} last, because that property alone may extend a stream that a customizer declares. */
+    private static void declare(String name, FanoutProperties.Stream from, FanoutBuilder<?> builder) {
+        StreamSpec spec = stream(name, from);
+        if (from.including().isEmpty() || !spec.equals(StreamSpec.named(name))) {
+            builder.stream(name, unused -> spec);
         }
         EngineAccess.of(builder)
-                .beforeBuild((streams, stored) -> keys.forEach((stream, key) -> {
-                    String[] sources = Binder.get(environment)
-                            .bind(key, Bindable.of(String[].class))
-                            .orElse(new String[0]);
-                    String property = "streams." + stream + ".including";
-                    streams.put(
-                            stream,
-                            new Target<>(StreamSpec.named("unnamed"))
-                                    .set(
-                                            property,
-                                            stream,
-                                            (unnamed, name) -> streams.getOrDefault(name, StreamSpec.named(name)))
-                                    .set(property, List.of(sources), (spec, any) -> spec.including(sources))
-                                    .get());
-                }));
-    }
-
-    static boolean isIncluding(ConfigurationPropertyName name) {
-        return ConfigurationPropertyName.of("fanout.streams").isAncestorOf(name)
-                && name.getNumberOfElements() == (name.isLastElementIndexed() ? 5 : 4)
-                && name.getElement(3, Form.UNIFORM).equals("including");
+                .beforeBuild((streams, stored) -> streams.put(
+                        name,
+                        new Target<>(streams.getOrDefault(name, spec))
+                                .set(
+                                        "streams." + name + ".including",
+                                        from.including(),
+                                        (to, sources) -> to.including(sources.toArray(String[]::new)))
+                                .get()));
     }
 
     /**
@@ -167,6 +131,7 @@ public final class PropertyMapping {
                 .get();
     }
 
+    /** Leaves out {@code including}, because Flyway stores this declaration before the included streams may exist. */
     public static StreamSpec stream(String name, FanoutProperties.Stream from) {
         String key = "streams." + name;
         return new Target<>(StreamSpec.named("unnamed"))

@@ -26,7 +26,7 @@ public final class UnknownProperties {
     private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("fanout");
     private static final Set<String> BOUND_ELSEWHERE = Set.of("metrics", "health", "console");
     private static final String STREAM_HINT = " (a stream has " + keys(FanoutProperties.Stream.class)
-            + " and including, and a stream name with a dot needs brackets, as in fanout.streams[shop.orders].entities)";
+            + ", and a stream name with a dot needs brackets, as in fanout.streams[shop.orders].entities)";
     private static final String DOCUMENTS_HINT = " (a definition has " + keys(FanoutProperties.Document.class)
             + ", each element of the list of tables has " + keys(FanoutProperties.Table.class)
             + ", and a name with a dot needs brackets)";
@@ -69,7 +69,7 @@ public final class UnknownProperties {
             return true;
         }
         return switch (group) {
-            case "streams" -> PropertyMapping.isIncluding(name) || matches(name, 3, FanoutProperties.Stream.class);
+            case "streams" -> matches(name, 3, FanoutProperties.Stream.class);
             case "documents" ->
                 isInTable(name)
                         ? matches(name, 5, FanoutProperties.Table.class)

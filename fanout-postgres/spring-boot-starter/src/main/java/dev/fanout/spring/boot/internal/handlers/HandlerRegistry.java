@@ -353,7 +353,9 @@ public final class HandlerRegistry
 
     private void checkStreams(Fanout<?> fanout) {
         factory.getBean(FanoutProperties.class).streams().forEach((name, stream) -> {
-            if (stream.entities().isEmpty() && subscribedStreams().noneMatch(name::equals)) {
+            if (stream.entities().isEmpty()
+                    && stream.including().isEmpty()
+                    && subscribedStreams().noneMatch(name::equals)) {
                 UnusedStreams.check(name, fanout.inspect(), factory.getBean(StatusWarnings.class));
             }
         });

@@ -9,6 +9,7 @@ import dev.fanout.Fanout;
 import dev.fanout.Inspector;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
+import dev.fanout.spring.boot.FanoutCustomizer;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.FanoutProjection;
@@ -148,6 +149,16 @@ class HistoryHandlerTest {
 
         application(Mails.class, Overview.class)
                 .withPropertyValues("fanout.streams.sales.including=order,customer")
+                .run(context -> assertReceived(context, "c1", "o1"));
+    }
+
+    @Test
+    void the_property_including_extends_a_stream_that_a_customizer_declares() {
+        application(Mails.class).run(context -> publish(context, new Registered("c1"), new Placed("o1")));
+
+        application(Mails.class, Overview.class)
+                .withBean(FanoutCustomizer.class, () -> builder -> builder.stream("sales", s -> s.including("order")))
+                .withPropertyValues("fanout.streams.sales.including=customer")
                 .run(context -> assertReceived(context, "c1", "o1"));
     }
 
