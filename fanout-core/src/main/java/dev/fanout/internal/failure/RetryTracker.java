@@ -30,7 +30,6 @@ public final class RetryTracker {
     private final Settings settings;
     private final Backoff backoff;
     private final FailurePolicy policy;
-    private final PoisonRule rule;
     private final Map<Long, RetryState> failing = new HashMap<>();
 
     /** MUST reference neither the record nor the exception: in an outage ever more entities fail. */
@@ -62,12 +61,6 @@ public final class RetryTracker {
     }
 
     public RetryTracker(ChildHealth childHealth, Settings settings, Backoff backoff, FailurePolicy policy) {
-        this(childHealth, settings, backoff, policy, PoisonRule.PROJECTION);
-    }
-
-    public RetryTracker(
-            ChildHealth childHealth, Settings settings, Backoff backoff, FailurePolicy policy, PoisonRule rule) {
-        this.rule = rule;
         this.childHealth = childHealth;
         this.settings = settings;
         this.backoff = backoff;
@@ -86,7 +79,7 @@ public final class RetryTracker {
         childHealth.failed(record.entityNo(), now);
         state.last = policy.stateOf(failure, state.attempts, state.countedFailures)
                 .with(Fact.OTHERS_SUCCEED, childHealth.classify(state.firstFailure) == FailureVerdict.COUNTED);
-        boolean counts = rule.counts(state.last);
+        boolean counts = PoisonRule.PROJECTION.counts(state.last);
         state.countedFailures += counts ? 1 : 0;
         state.inOutage = state.successes == childHealth.successes();
         state.successes = childHealth.successes();
@@ -150,7 +143,7 @@ public final class RetryTracker {
                 .with(Fact.HOLDS_BARRIER, holdsBarrier)
                 .with(Fact.HAS_SCHEDULE, !policy.schedule().isEmpty())
                 .with(Fact.QUIET_TOO_LONG, noOtherTraffic && isOld);
-        boolean poison = rule.judge(known, settings.attempts()) == FailureVerdict.POISON;
+        boolean poison = PoisonRule.PROJECTION.judge(known, settings.attempts()) == FailureVerdict.POISON;
         if (poison) {
             drop(entity);
         }

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 
 /**
  * Tracks the failures of one instance's filter function in one partition. Applies {@link
- * PoisonRule#FILTER} independently of other instances.
+ * PoisonRule#PROJECTION} independently of other instances.
  *
  * <p>States of an entity: flowing → blocked (its events are stored and retried with backoff) → flowing, or parked until
  * requeued or discarded. If the function fails for one entity after another, an outage is suspected and the whole
