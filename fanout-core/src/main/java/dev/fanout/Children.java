@@ -172,9 +172,7 @@ public interface Children<T> {
      * @throws UnknownChildException if there is no such child
      * @throws StartRefusedException if the new name is in use
      */
-    default boolean rename(String child, String newName) {
-        throw new UnsupportedOperationException("this implementation cannot rename children");
-    }
+    boolean rename(String child, String newName);
 
     /**
      * Pauses a child. Its unread events wait, unless it declares {@link ChildSpec#dropBehind()}.
@@ -235,9 +233,7 @@ public interface Children<T> {
      * @return the entity and its failure, or empty if it is not parked
      * @throws UnknownChildException if the child does not exist or is detached
      */
-    default Optional<ParkedEntity> parked(String child, EntityRef entity) {
-        throw new UnsupportedOperationException("this implementation cannot look up a parked entity");
-    }
+    Optional<ParkedEntity> parked(String child, EntityRef entity);
 
     /**
      * Reads a page of a child's parked entities, longest parked first. To read all, repeat the call with {@link
@@ -251,9 +247,7 @@ public interface Children<T> {
      * @throws UnknownChildException if the child does not exist or is detached
      * @throws IllegalArgumentException if the key or the position is malformed, or the limit is not positive
      */
-    default ParkedPage parkedPage(String child, @Nullable String cause, String from, int limit) {
-        throw new UnsupportedOperationException("this implementation cannot page through parked entities");
-    }
+    ParkedPage parkedPage(String child, @Nullable String cause, String from, int limit);
 
     /**
      * Groups a child's parked entities by cause.
@@ -264,9 +258,7 @@ public interface Children<T> {
      * @throws UnknownChildException if the child does not exist or is detached
      * @throws IllegalArgumentException if the limit is not positive
      */
-    default List<ParkedCause> parkedCauses(String child, int limit) {
-        throw new UnsupportedOperationException("this implementation cannot group parked entities");
-    }
+    List<ParkedCause> parkedCauses(String child, int limit);
 
     /**
      * Requests redelivery of all of a child's parked events, in order for each entity. The request is asynchronous: the
@@ -317,9 +309,7 @@ public interface Children<T> {
      * @throws UnknownChildException if the child does not exist or is detached
      * @since 0.8.0
      */
-    default DiscardResult discardEvent(String child, EntityRef entity, long version, Duration timeout) {
-        throw new UnsupportedOperationException("this implementation cannot discard a single event");
-    }
+    DiscardResult discardEvent(String child, EntityRef entity, long version, Duration timeout);
 
     /**
      * Requests that all of a child's parked events be discarded and counted. Later events are delivered normally.
@@ -328,9 +318,7 @@ public interface Children<T> {
      * @return the number of entities
      * @throws UnknownChildException if the child does not exist or is detached
      */
-    default long discard(String child) {
-        throw new UnsupportedOperationException("this implementation cannot discard all parked events");
-    }
+    long discard(String child);
 
     /**
      * Requests asynchronous redelivery of the parked events of the entities that are now in a group.
@@ -341,9 +329,7 @@ public interface Children<T> {
      * @throws UnknownChildException if the child does not exist or is detached
      * @throws IllegalArgumentException if the key is malformed
      */
-    default long requeueByCause(String child, String cause) {
-        throw new UnsupportedOperationException("this implementation cannot requeue by cause");
-    }
+    long requeueByCause(String child, String cause);
 
     /**
      * Requests that the parked events of the entities that are now in a group be discarded and counted.
@@ -354,9 +340,7 @@ public interface Children<T> {
      * @throws UnknownChildException if the child does not exist or is detached
      * @throws IllegalArgumentException if the key is malformed
      */
-    default long discardByCause(String child, String cause) {
-        throw new UnsupportedOperationException("this implementation cannot discard by cause");
-    }
+    long discardByCause(String child, String cause);
 
     /**
      * Searches a child's parked entities, and pages like {@link #parkedPage}. No character is a wildcard.
@@ -372,9 +356,7 @@ public interface Children<T> {
      * @throws IllegalArgumentException if the tenant or the position is malformed, a text has a NUL character or over
      *     1,000 characters, or the limit is not positive
      */
-    default ParkedPage searchParked(String child, String tenant, String id, String cause, String from, int limit) {
-        throw new UnsupportedOperationException("this implementation cannot search parked entities");
-    }
+    ParkedPage searchParked(String child, String tenant, String id, String cause, String from, int limit);
 
     /**
      * Requests asynchronous redelivery for the entities that were parked at or before a time.
@@ -386,9 +368,7 @@ public interface Children<T> {
      * @throws UnknownChildException if the child does not exist or is detached
      * @throws IllegalArgumentException if the key is malformed
      */
-    default long requeueUntil(String child, @Nullable String cause, Instant until) {
-        throw new UnsupportedOperationException("this implementation cannot requeue up to a time");
-    }
+    long requeueUntil(String child, @Nullable String cause, Instant until);
 
     /**
      * Counts the events that are parked now, so that {@link #discardReviewed} can discard exactly these. It changes
@@ -401,9 +381,7 @@ public interface Children<T> {
      * @throws UnknownChildException if the child does not exist or is detached
      * @throws IllegalArgumentException if the key is malformed
      */
-    default ParkedReview reviewParked(String child, @Nullable String cause, @Nullable EntityRef entity) {
-        throw new UnsupportedOperationException("this implementation cannot review parked events");
-    }
+    ParkedReview reviewParked(String child, @Nullable String cause, @Nullable EntityRef entity);
 
     /**
      * Requests that exactly the reviewed events be discarded and counted. Entities that were parked after the review stay
@@ -419,10 +397,7 @@ public interface Children<T> {
      * @throws UnknownChildException if the child does not exist or is detached
      * @throws IllegalArgumentException if the key or the token is malformed
      */
-    default OptionalLong discardReviewed(
-            String child, @Nullable String cause, @Nullable EntityRef entity, String token) {
-        throw new UnsupportedOperationException("this implementation cannot discard reviewed events");
-    }
+    OptionalLong discardReviewed(String child, @Nullable String cause, @Nullable EntityRef entity, String token);
 
     /**
      * Lists all children, including those that only other processes declare.

@@ -51,9 +51,7 @@ public interface ParkedEntities {
      * @param until a time by the {@linkplain Inspector#databaseTime() database's clock}
      * @return the number of entities
      */
-    default long requeueUntil(Instant until) {
-        throw new UnsupportedOperationException("this implementation cannot requeue up to a time");
-    }
+    long requeueUntil(Instant until);
 
     /**
      * Discards and counts exactly the events that an entity had when it was listed. Its later events are delivered
@@ -62,7 +60,5 @@ public interface ParkedEntities {
      * @param reviewed a result of {@link #list}
      * @return false if the entity is not parked, or was retried after it was listed
      */
-    default boolean discardReviewed(ParkedEntity reviewed) {
-        throw new UnsupportedOperationException("this implementation cannot discard reviewed events");
-    }
+    boolean discardReviewed(ParkedEntity reviewed);
 }

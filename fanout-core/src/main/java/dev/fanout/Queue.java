@@ -222,9 +222,7 @@ public interface Queue {
      * @throws CodecException if the config cannot be encoded or is not JSON
      * @throws IllegalArgumentException if no process that can run the queue has the instance's filter function
      */
-    default void declare(InstanceSpec instance) {
-        throw new UnsupportedOperationException("this implementation cannot declare instances");
-    }
+    void declare(InstanceSpec instance);
 
     /**
      * {@linkplain #declare Declares} an instance, and gives every other tenant a copy before its next event is enqueued. Call it
@@ -237,9 +235,7 @@ public interface Queue {
      * @throws CodecException if the config cannot be encoded or is not JSON
      * @throws IllegalArgumentException if no process that can run the queue has the instance's filter function
      */
-    default void declareForAllTenants(InstanceSpec instance) {
-        throw new UnsupportedOperationException("this implementation cannot declare instances");
-    }
+    void declareForAllTenants(InstanceSpec instance);
 
     /**
      * Removes an instance and all its items.
@@ -416,9 +412,7 @@ public interface Queue {
      * @param until a time by the {@linkplain Inspector#databaseTime() database's clock}
      * @return the number of requeued items
      */
-    default long requeueUntil(String tenant, String instance, Instant until) {
-        throw new UnsupportedOperationException("this implementation cannot requeue up to a time");
-    }
+    long requeueUntil(String tenant, String instance, Instant until);
 
     /**
      * Makes an instance's dead items available again and resets their failure counts.
@@ -446,9 +440,7 @@ public interface Queue {
      * @param items results of {@link #dead(String, String, int)} on this queue, of any instances
      * @return the number of deleted items
      */
-    default long discard(List<Dead> items) {
-        throw new UnsupportedOperationException("this implementation cannot discard dead items");
-    }
+    long discard(List<Dead> items);
 
     /**
      * Counts the items of a tenant's instances. This scans every item, so use it for diagnostics and tests, and
@@ -479,9 +471,7 @@ public interface Queue {
      * @return the tenants in ascending order; fewer than the limit on the last page
      * @throws IllegalArgumentException if the limit is not positive
      */
-    default List<String> tenants(String after, int limit) {
-        throw new UnsupportedOperationException("this implementation cannot list tenants");
-    }
+    List<String> tenants(String after, int limit);
 
     /**
      * Pauses an instance until it is resumed, also across restarts. Its events are still enqueued, but no claim takes them, and
@@ -491,9 +481,7 @@ public interface Queue {
      * @param instance the instance's id
      * @return false if it was paused already, or does not exist
      */
-    default boolean pause(String tenant, String instance) {
-        throw new UnsupportedOperationException("this implementation cannot pause instances");
-    }
+    boolean pause(String tenant, String instance);
 
     /**
      * Calls {@link #pause(String, String)} for the default tenant.
@@ -512,9 +500,7 @@ public interface Queue {
      * @param instance the instance's id
      * @return false if it was not paused, or does not exist
      */
-    default boolean resume(String tenant, String instance) {
-        throw new UnsupportedOperationException("this implementation cannot pause instances");
-    }
+    boolean resume(String tenant, String instance);
 
     /**
      * Calls {@link #resume(String, String)} for the default tenant.
@@ -533,9 +519,7 @@ public interface Queue {
      * @param instance the instance's id
      * @return the number of items that waited for a retry
      */
-    default long retryNow(String tenant, String instance) {
-        throw new UnsupportedOperationException("this implementation cannot retry instances");
-    }
+    long retryNow(String tenant, String instance);
 
     /**
      * Calls {@link #retryNow(String, String)} for the default tenant.
@@ -554,9 +538,7 @@ public interface Queue {
      * @param instance the instance's id
      * @return empty if there is no such instance
      */
-    default Optional<InstanceStatus> status(String tenant, String instance) {
-        throw new UnsupportedOperationException("this implementation cannot describe instances");
-    }
+    Optional<InstanceStatus> status(String tenant, String instance);
 
     /**
      * Calls {@link #status(String, String)} for the default tenant.
@@ -575,9 +557,7 @@ public interface Queue {
      * @return the instances, ordered by tenant and id
      * @throws IllegalArgumentException if the limit is not positive
      */
-    default List<InstanceStatus> failing(int limit) {
-        throw new UnsupportedOperationException("this implementation cannot describe instances");
-    }
+    List<InstanceStatus> failing(int limit);
 
     /**
      * Lists the paused instances of all tenants.
@@ -586,9 +566,7 @@ public interface Queue {
      * @return the instances, ordered by tenant and id
      * @throws IllegalArgumentException if the limit is not positive
      */
-    default List<InstanceStatus> paused(int limit) {
-        throw new UnsupportedOperationException("this implementation cannot describe instances");
-    }
+    List<InstanceStatus> paused(int limit);
 
     /**
      * Lists the dead items of all instances of all tenants.
@@ -597,18 +575,14 @@ public interface Queue {
      * @return the items, ordered by tenant, instance and the time of their last failure
      * @throws IllegalArgumentException if the limit is not positive
      */
-    default List<Dead> allDead(int limit) {
-        throw new UnsupportedOperationException("this implementation cannot list all dead items");
-    }
+    List<Dead> allDead(int limit);
 
     /**
      * Requeues the dead items of all instances of all tenants, one instance after another.
      *
      * @return the number of requeued items
      */
-    default long requeueAll() {
-        throw new UnsupportedOperationException("this implementation cannot requeue all dead items");
-    }
+    long requeueAll();
 
     /**
      * Acts as {@link #requeueAll()} on the items that became dead up to a time.
@@ -616,7 +590,5 @@ public interface Queue {
      * @param until a time by the {@linkplain Inspector#databaseTime() database's clock}
      * @return the number of requeued items
      */
-    default long requeueAllUntil(Instant until) {
-        throw new UnsupportedOperationException("this implementation cannot requeue all dead items");
-    }
+    long requeueAllUntil(Instant until);
 }

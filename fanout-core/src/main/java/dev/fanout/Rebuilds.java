@@ -93,9 +93,7 @@ public interface Rebuilds<T> {
      *     nothing was changed
      * @throws IllegalArgumentException if the timeout is out of range
      */
-    default Rebuild request(String child, Duration timeout, Option... options) {
-        throw new UnsupportedOperationException("this implementation cannot request rebuilds");
-    }
+    Rebuild request(String child, Duration timeout, Option... options);
 
     /**
      * Reads the progress or result of a child's latest rebuild.
@@ -137,9 +135,7 @@ public interface Rebuilds<T> {
      * @param child the child's name
      * @return false if no blue/green rebuild of the child is waiting to switch
      */
-    default boolean forceSwitch(String child) {
-        throw new UnsupportedOperationException("this implementation cannot force a switch");
-    }
+    boolean forceSwitch(String child);
 
     /**
      * Appends one event for each row of a table that predates fanout, so that an existing service can adopt it. Each
@@ -177,9 +173,7 @@ public interface Rebuilds<T> {
      * @return the policy, or empty if none was ever set: the stream then keeps all events, or follows its parent
      * @throws IllegalArgumentException if the database has no such stream
      */
-    default Optional<HistoryPolicy> historyPolicy(String stream) {
-        throw new UnsupportedOperationException("this implementation has no history policies");
-    }
+    Optional<HistoryPolicy> historyPolicy(String stream);
 
     /**
      * Stores a stream's history policy. It applies to existing events too, within about a minute. A process that
@@ -193,9 +187,7 @@ public interface Rebuilds<T> {
      * @throws IllegalArgumentException if the database has no such stream, or if a window is shorter than {@link
      *     Settings#retentionFloor()}
      */
-    default void setHistoryPolicy(String stream, HistoryPolicy policy) {
-        throw new UnsupportedOperationException("this implementation has no history policies");
-    }
+    void setHistoryPolicy(String stream, HistoryPolicy policy);
 
     /**
      * Requests a refresh of all documents of a definition of the module {@code fanout-documents}. This process need not
@@ -205,9 +197,7 @@ public interface Rebuilds<T> {
      * @param definition the definition's name
      * @throws IllegalArgumentException if the database has no such definition
      */
-    default void refreshDocuments(String definition) {
-        throw new UnsupportedOperationException("this implementation has no documents");
-    }
+    void refreshDocuments(String definition);
 
     /**
      * Requests a refresh of some documents. It deletes those that the query does not return, whatever the deletion limit.
@@ -217,9 +207,7 @@ public interface Rebuilds<T> {
      * @throws IllegalArgumentException if the database has no such definition, if there is no id, or if an id is empty or
      *     contains a NUL character
      */
-    default void refreshDocuments(String definition, Collection<String> ids) {
-        throw new UnsupportedOperationException("this implementation has no documents");
-    }
+    void refreshDocuments(String definition, Collection<String> ids);
 
     /**
      * Lets the refreshes of a definition continue that exceeded its deletion limit.
@@ -231,9 +219,7 @@ public interface Rebuilds<T> {
      * @throws StartRefusedException if more are held by now; nothing was changed
      * @throws IllegalArgumentException if the database has no such definition
      */
-    default long confirmDocumentDeletions(String definition, long atMost) {
-        throw new UnsupportedOperationException("this implementation has no documents");
-    }
+    long confirmDocumentDeletions(String definition, long atMost);
 
     /**
      * Cancels a refresh of documents. The documents that it has already loaded keep their new content.
@@ -242,7 +228,5 @@ public interface Rebuilds<T> {
      * @return false if there is no such refresh, or if it is not {@linkplain Inspector.DocumentRefresh#isCancellable()
      *     cancellable}
      */
-    default boolean cancelDocumentRefresh(long refresh) {
-        throw new UnsupportedOperationException("this implementation has no documents");
-    }
+    boolean cancelDocumentRefresh(long refresh);
 }
