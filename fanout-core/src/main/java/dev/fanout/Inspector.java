@@ -130,14 +130,10 @@ public interface Inspector {
     }
 
     /** {@return the registered nodes, ordered by name; a node that crashed stays listed until another node removes it} */
-    default List<NodeStatus> nodes() {
-        return List.of();
-    }
+    List<NodeStatus> nodes();
 
     /** {@return the time on the database's clock, which dates parked entities and dead items; empty if the store hides it} */
-    default Optional<Instant> databaseTime() {
-        return Optional.empty();
-    }
+    Optional<Instant> databaseTime();
 
     /**
      * How far an entity's events have reached one child.
@@ -224,9 +220,7 @@ public interface Inspector {
      * @return the tables, largest first; empty for a store without tables
      * @throws FanoutException if a table is locked exclusively, as during {@code VACUUM FULL}
      */
-    default List<TableSize> tableSizes() {
-        return List.of();
-    }
+    List<TableSize> tableSizes();
 
     /**
      * The state of a definition of the module {@code fanout-documents}.
@@ -256,48 +250,7 @@ public interface Inspector {
             long heldDeletions,
             long failing,
             Optional<Duration> sweepAge,
-            long sweepRepairs) {
-
-        /**
-         * Creates the state of a definition that has not been swept.
-         *
-         * @param name the definition's name, which is also that of its stream
-         * @param documents the number of documents that exist
-         * @param changes the published changes and events that are not yet resolved
-         * @param late the age of the oldest change that has not reached all its documents
-         * @param refreshedAt the end of the last complete refresh; empty until the backfill has finished
-         * @param refreshes the number of unfinished backfills, refreshes and large changes
-         * @param refreshDone how many documents those have loaded
-         * @param refreshTotal how many documents those that have started will load in all
-         * @param heldDeletions the deletions that wait for {@link Rebuilds#confirmDocumentDeletions}
-         * @param failing the number of documents that cannot be loaded or appended
-         */
-        public DocumentStatus(
-                String name,
-                long documents,
-                long changes,
-                Duration late,
-                Optional<Instant> refreshedAt,
-                long refreshes,
-                long refreshDone,
-                long refreshTotal,
-                long heldDeletions,
-                long failing) {
-            this(
-                    name,
-                    documents,
-                    changes,
-                    late,
-                    refreshedAt,
-                    refreshes,
-                    refreshDone,
-                    refreshTotal,
-                    heldDeletions,
-                    failing,
-                    Optional.empty(),
-                    0);
-        }
-    }
+            long sweepRepairs) {}
 
     /**
      * A watched table, and one way from its changed rows to their documents.
@@ -370,9 +323,7 @@ public interface Inspector {
     record DocumentFailure(String id, String cause, int attempts, Instant failedAt, Instant retryAt) {}
 
     /** {@return the documents definitions that any process has stored, ordered by name} */
-    default List<DocumentStatus> documents() {
-        return List.of();
-    }
+    List<DocumentStatus> documents();
 
     /**
      * Reads the tables that a documents definition watches, as a node last stored them.
@@ -380,9 +331,7 @@ public interface Inspector {
      * @param definition the definition's name
      * @return one entry per table and lookup, ordered by table; empty until a node has run the definition
      */
-    default List<DocumentWatch> documentWatches(String definition) {
-        return List.of();
-    }
+    List<DocumentWatch> documentWatches(String definition);
 
     /**
      * Reads the unfinished refreshes of a documents definition.
@@ -392,9 +341,7 @@ public interface Inspector {
      * @return the refreshes, held and failing ones first and otherwise oldest first; empty for an unknown definition
      * @throws IllegalArgumentException if the limit is not positive
      */
-    default List<DocumentRefresh> documentRefreshes(String definition, int limit) {
-        return List.of();
-    }
+    List<DocumentRefresh> documentRefreshes(String definition, int limit);
 
     /**
      * Reads the failing documents of a definition.
@@ -404,9 +351,7 @@ public interface Inspector {
      * @return the failures, most recent first; empty for an unknown definition
      * @throws IllegalArgumentException if the limit is not positive
      */
-    default List<DocumentFailure> documentFailures(String definition, int limit) {
-        return List.of();
-    }
+    List<DocumentFailure> documentFailures(String definition, int limit);
 
     /**
      * Sums up the items of every attached or paused queue in one query, which is cheap enough to poll. It counts up to
@@ -414,9 +359,7 @@ public interface Inspector {
      *
      * @return the statistics, ordered by name
      */
-    default List<Queue.Statistics> queues() {
-        return List.of();
-    }
+    List<Queue.Statistics> queues();
 
     /** {@return the stored streams, children and nodes} */
     Topology topology();
@@ -470,9 +413,7 @@ public interface Inspector {
      * @param status a recent result of {@link Fanout#status()} or {@link #observeStatus()}
      * @return the problems, errors first, and within a severity each cause before its consequences
      */
-    default List<Status.Problem> problems(Status status) {
-        return status.problems();
-    }
+    List<Status.Problem> problems(Status status);
 
     /**
      * Returns the worst severity among the {@link #problems}. Alert on this: unlike {@link Status#isHealthy()}, it covers
@@ -492,7 +433,5 @@ public interface Inspector {
      * @param problem one of the {@link #problems}
      * @return true for advice; false for a fault, and for the application's own kinds
      */
-    default boolean isAdvice(Status.Problem problem) {
-        return false;
-    }
+    boolean isAdvice(Status.Problem problem);
 }

@@ -124,18 +124,7 @@ public record Status(
      * @param current whether it still holds up delivery: it happened while the oldest waiting event was due, and the
      *     partition has made no progress since
      */
-    public record Failure(Instant at, String cause, boolean current) {
-
-        /**
-         * Creates a failure that is not current.
-         *
-         * @param at the time of the failure
-         * @param cause a description of the failure
-         */
-        public Failure(Instant at, String cause) {
-            this(at, cause, false);
-        }
-    }
+    public record Failure(Instant at, String cause, boolean current) {}
 
     /** How urgent a {@link Problem} is. */
     public enum Severity {
@@ -199,22 +188,6 @@ public record Status(
      */
     public record Drill(Instant at, Optional<String> difference) {}
 
-    /**
-     * The latency of the most recent events from append to effect, by stage. Each value is that of the slowest lane or
-     * child.
-     *
-     * @param asleep the time from the append to the relay's poll
-     * @param relay the time from the poll to publication
-     * @param apply the time from publication to acknowledgement
-     */
-    public record Latency(Duration asleep, Duration relay, Duration apply) {
-
-        /** {@return the sum of the three stages} */
-        public Duration total() {
-            return asleep.plus(relay).plus(apply);
-        }
-    }
-
     /** Copies the lists. */
     public Status {
         lanes = List.copyOf(lanes);
@@ -226,36 +199,6 @@ public record Status(
                         .thenComparing(Problem::kind)
                         .thenComparing(Problem::subject))
                 .toList();
-    }
-
-    /**
-     * Creates a status without reported problems.
-     *
-     * @param lanes each lane
-     * @param children each partition of each child that this process can run
-     * @param historyFrom the time before which history was pruned
-     * @param deaf whether the LISTEN connection is lost
-     * @param otherChildren each partition of the remaining children
-     */
-    public Status(
-            List<Lane> lanes,
-            List<Child> children,
-            Optional<Instant> historyFrom,
-            boolean deaf,
-            List<Child> otherChildren) {
-        this(lanes, children, historyFrom, deaf, otherChildren, List.of());
-    }
-
-    /**
-     * Creates a status without other children.
-     *
-     * @param lanes each lane
-     * @param children each partition of each child
-     * @param historyFrom the time before which history was pruned
-     * @param deaf whether the LISTEN connection is lost
-     */
-    public Status(List<Lane> lanes, List<Child> children, Optional<Instant> historyFrom, boolean deaf) {
-        this(lanes, children, historyFrom, deaf, List.of());
     }
 
     /**
@@ -317,18 +260,5 @@ public record Status(
      */
     public Severity probeSeverity(Problem problem) {
         return problems.contains(problem) ? ProbeSeverities.ofReported(problem) : ProbeSeverities.ofFound(problem);
-    }
-
-    /** {@return the latency of the most recent events, by stage} */
-    public Latency latency() {
-        Optional<Lane> slowest =
-                lanes.stream().max(Comparator.comparing(lane -> lane.asleep().plus(lane.relay())));
-        return new Latency(
-                slowest.map(Lane::asleep).orElse(Duration.ZERO),
-                slowest.map(Lane::relay).orElse(Duration.ZERO),
-                children.stream()
-                        .map(Child::apply)
-                        .max(Comparator.naturalOrder())
-                        .orElse(Duration.ZERO));
     }
 }

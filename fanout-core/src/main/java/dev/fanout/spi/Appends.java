@@ -108,19 +108,7 @@ public interface Appends<T> {
      *     while a set of this size is current; null if the stream is not known to be {@linkplain Repartitioning
      *     repartitioned}
      */
-    record Route(int lane, int stream, int partition, Layout.@Nullable PartitionSet set) {
-
-        /**
-         * Creates a route to a stream that is not known to be repartitioned.
-         *
-         * @param lane the lane that publishes the event
-         * @param stream the stream number
-         * @param partition the partition of the stream
-         */
-        public Route(int lane, int stream, int partition) {
-            this(lane, stream, partition, null);
-        }
-    }
+    record Route(int lane, int stream, int partition, Layout.@Nullable PartitionSet set) {}
 
     /** The result of one append in a batch. */
     sealed interface Result {

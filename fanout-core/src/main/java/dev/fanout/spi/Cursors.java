@@ -3,7 +3,6 @@ package dev.fanout.spi;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -242,55 +241,6 @@ public interface Cursors<T> {
             boolean automatic,
             @Nullable String rejectedBy) {
 
-        /**
-         * Creates a failure.
-         *
-         * @param entityNo the entity number
-         * @param version the version of the failed event
-         * @param cause the error message
-         * @param attempts the number of attempts to add to the entity's count
-         * @param answered the request that this completes; 0 for none
-         * @param retryable whether a retry schedule may requeue the entity
-         * @param automatic whether the child retries the failure without a declared schedule
-         */
-        public Blocked(
-                long entityNo,
-                long version,
-                String cause,
-                int attempts,
-                int answered,
-                boolean retryable,
-                boolean automatic) {
-            this(entityNo, version, cause, attempts, answered, retryable, automatic, null);
-        }
-
-        /**
-         * Creates a failure that only a declared retry schedule can requeue.
-         *
-         * @param entityNo the entity number
-         * @param version the version of the failed event
-         * @param cause the error message
-         * @param attempts the number of attempts to add to the entity's count
-         * @param answered the request that this completes; 0 for none
-         * @param retryable whether a retry schedule may requeue the entity
-         */
-        public Blocked(long entityNo, long version, String cause, int attempts, int answered, boolean retryable) {
-            this(entityNo, version, cause, attempts, answered, retryable, false);
-        }
-
-        /**
-         * Creates a failure that no retry schedule requeues.
-         *
-         * @param entityNo the entity number
-         * @param version the version of the failed event
-         * @param cause the error message
-         * @param attempts the number of attempts to add to the entity's count
-         * @param answered the request that this completes; 0 for none
-         */
-        public Blocked(long entityNo, long version, String cause, int attempts, int answered) {
-            this(entityNo, version, cause, attempts, answered, false);
-        }
-
         /** Sanitizes and truncates the cause, so that an error message can never make parking fail. */
         public Blocked {
             cause = Causes.storable(cause);
@@ -454,19 +404,6 @@ public interface Cursors<T> {
          */
         @Nullable
         Advance in(T tx) throws Exception;
-    }
-
-    /**
-     * Returns how much longer a delivery may leave its transaction idle.
-     *
-     * @param tx the delivery's transaction
-     * @return the remaining time, zero or negative once it has expired; unlimited by default
-     * @deprecated The engine no longer calls this. A store keeps a delivery's transaction open while its node runs, and
-     *     only {@code handlerTimeout} limits a call.
-     */
-    @Deprecated
-    default Duration patience(T tx) {
-        return Duration.ofNanos(Long.MAX_VALUE / 2);
     }
 
     /**

@@ -41,45 +41,7 @@ public record Declaration(List<StreamSpec> streams, List<Child> children, Codec 
             @Nullable String filter,
             boolean fromBeginning,
             String epoch,
-            @Nullable String renamedFrom) {
-
-        /**
-         * Declares a child that has no previous name.
-         *
-         * @param name the child's name
-         * @param stream the stream that the child subscribes to
-         * @param kind the kind of child
-         * @param target the stream that the child publishes to; null for a projection
-         * @param delay the minimum age of a record before delivery
-         * @param filter the filter as JSON; null to accept all events
-         * @param fromBeginning whether a first attachment starts at the oldest retained record
-         * @param epoch the epoch to use if the child has no attachment yet
-         */
-        public Child(
-                String name,
-                String stream,
-                String kind,
-                @Nullable String target,
-                Duration delay,
-                @Nullable String filter,
-                boolean fromBeginning,
-                String epoch) {
-            this(name, stream, kind, target, delay, filter, fromBeginning, epoch, null);
-        }
-
-        /**
-         * Declares a projection with no delay and no filter.
-         *
-         * @param name the child's name
-         * @param stream the stream that the child subscribes to
-         * @param kind the kind of child
-         * @param fromBeginning whether a first attachment starts at the oldest retained record
-         * @param epoch the epoch to use if the child has no attachment yet
-         */
-        public Child(String name, String stream, String kind, boolean fromBeginning, String epoch) {
-            this(name, stream, kind, null, Duration.ZERO, null, fromBeginning, epoch);
-        }
-    }
+            @Nullable String renamedFrom) {}
 
     /** Copies the lists. */
     public Declaration {

@@ -105,29 +105,6 @@ public interface Distances {
             hosts = List.copyOf(hosts);
             problems = List.copyOf(problems);
         }
-
-        /**
-         * Creates a reading without reported problems.
-         *
-         * @param lanes the lanes of all streams
-         * @param places each partition of each attached child
-         * @param historyFrom the latest time before which events of a stream were pruned
-         * @param hosts one entry for each attached child that is not paused
-         */
-        public Reading(List<Lane> lanes, List<Place> places, Optional<Instant> historyFrom, List<Hosts> hosts) {
-            this(lanes, places, historyFrom, hosts, List.of());
-        }
-
-        /**
-         * Creates a reading without node information.
-         *
-         * @param lanes the lanes of all streams
-         * @param places each partition of each attached child
-         * @param historyFrom the latest time before which events of a stream were pruned
-         */
-        public Reading(List<Lane> lanes, List<Place> places, Optional<Instant> historyFrom) {
-            this(lanes, places, historyFrom, List.of());
-        }
     }
 
     /**

@@ -3,7 +3,6 @@ package dev.fanout.spi;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Rebuild;
-import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec.Partitioner;
 import java.time.Duration;
@@ -193,26 +192,6 @@ public record Layout(
         public PartitionSet currentSet() {
             return set(setSizes.size() - 1);
         }
-
-        /**
-         * Creates a stream that is partitioned by entity and has the default retention.
-         *
-         * @param no the stream number in the store
-         * @param name the stream's name
-         * @param entityTypes the entity types routed to the stream
-         * @param partitions the number of partitions
-         * @param lane the lane that publishes the stream
-         */
-        public Stream(int no, String name, Set<String> entityTypes, int partitions, int lane) {
-            this(
-                    no,
-                    name,
-                    entityTypes,
-                    partitions,
-                    lane,
-                    Partitioner.ENTITY,
-                    Settings.defaults().streamRetention());
-        }
     }
 
     /**
@@ -305,21 +284,6 @@ public record Layout(
          */
         public boolean isCopy() {
             return child.contains(COPY);
-        }
-
-        /**
-         * Creates an attachment that has no target stream and writes to the first generation.
-         *
-         * @param no the attachment number in the store, never reused
-         * @param child the child's name
-         * @param kind the declared kind
-         * @param stream the number of the stream that the child subscribes to
-         * @param epoch the unique id of this attachment
-         * @param paused whether the child is paused
-         * @param delay the minimum age of a record before delivery
-         */
-        public Attachment(int no, String child, String kind, int stream, String epoch, boolean paused, Duration delay) {
-            this(no, child, kind, stream, epoch, paused, delay, OptionalInt.empty(), 0);
         }
     }
 

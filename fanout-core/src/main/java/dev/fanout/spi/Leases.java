@@ -110,28 +110,6 @@ public interface Leases {
             asked = Set.copyOf(asked);
             requestedRebuilds = Set.copyOf(requestedRebuilds);
         }
-
-        /**
-         * Creates a survey without rebuild requests.
-         *
-         * @param nodes the nodes
-         * @param leases the leases
-         * @param ended the resources whose ownership another process ended
-         * @param heads the heads of the partitions
-         * @param layout the layout
-         * @param asked the partitions with requests
-         * @param incarnation the incarnation
-         */
-        public Survey(
-                List<Node> nodes,
-                List<Held> leases,
-                Set<String> ended,
-                Map<StreamPartition, Long> heads,
-                Layout layout,
-                Set<Asked> asked,
-                Incarnation incarnation) {
-            this(nodes, leases, ended, heads, layout, asked, incarnation, Set.of());
-        }
     }
 
     /**

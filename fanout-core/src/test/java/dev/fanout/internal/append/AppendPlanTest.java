@@ -11,6 +11,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
+import dev.fanout.StreamSpec.Partitioner;
 import dev.fanout.internal.json.Jackson3Codec;
 import dev.fanout.internal.runtime.TestPlatform;
 import dev.fanout.internal.upcast.Upcasters;
@@ -38,9 +39,30 @@ class AppendPlanTest {
             StreamSpec.named("audit"));
     private final Layout layout = new Layout(
             List.of(
-                    new Layout.Stream(11, "assets", Set.of("asset"), 4, 0),
-                    new Layout.Stream(12, "everything", Set.of("asset", "order"), 1, 0),
-                    new Layout.Stream(13, "audit", Set.of(), 1, 2)),
+                    new Layout.Stream(
+                            11,
+                            "assets",
+                            Set.of("asset"),
+                            4,
+                            0,
+                            Partitioner.ENTITY,
+                            Settings.defaults().streamRetention()),
+                    new Layout.Stream(
+                            12,
+                            "everything",
+                            Set.of("asset", "order"),
+                            1,
+                            0,
+                            Partitioner.ENTITY,
+                            Settings.defaults().streamRetention()),
+                    new Layout.Stream(
+                            13,
+                            "audit",
+                            Set.of(),
+                            1,
+                            2,
+                            Partitioner.ENTITY,
+                            Settings.defaults().streamRetention())),
             List.of());
     private final AppendRoutingTable routingTable = AppendRoutingTable.of(declared, layout);
 
@@ -51,15 +73,15 @@ class AppendPlanTest {
         assertThat(routingTable.of(append).names()).containsExactlyInAnyOrder("assets", "everything");
         assertThat(routingTable.of(append).routes(append.entity()))
                 .containsExactly(
-                        new Route(0, 11, PartitionFunction.partition(EntityRef.of("asset", "1"), 4)),
-                        new Route(0, 12, 0));
+                        new Route(0, 11, PartitionFunction.partition(EntityRef.of("asset", "1"), 4), null),
+                        new Route(0, 12, 0, null));
     }
 
     @Test
     void streams_that_are_named_replace_those_of_the_type() {
         Append append = Append.to("asset", "1").event("asset.made", null).publish("audit");
 
-        assertThat(routingTable.of(append).routes(append.entity())).containsExactly(new Route(2, 13, 0));
+        assertThat(routingTable.of(append).routes(append.entity())).containsExactly(new Route(2, 13, 0, null));
     }
 
     @Test

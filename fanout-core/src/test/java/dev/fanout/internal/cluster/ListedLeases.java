@@ -58,7 +58,8 @@ final class ListedLeases implements Leases {
                 Map.of(),
                 NOTHING,
                 Set.of(),
-                new Incarnation(0, false));
+                new Incarnation(0, false),
+                Set.of());
         duringSurvey.run();
         return survey;
     }

@@ -28,6 +28,7 @@ import dev.fanout.spi.Lease;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.internal.engine.PeriodicWork;
 import java.time.Duration;
+import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Creates the worker of one partition on a {@link ListedStore}, and acts as the owner of its lease. */
@@ -53,7 +54,7 @@ final class CursorWorkerFixture implements LeaseGuard, RetryScheduler {
         ChildSpec<Object> spec = ChildSpec.<Object>named("search").of("assets").projection(projection);
         return new PartitionDelivery<>(
                         new Lease("child/search/0", 1, 1),
-                        new Attachment(1, "search", "PLAIN", 1, "e", false, delay),
+                        new Attachment(1, "search", "PLAIN", 1, "e", false, delay, OptionalInt.empty(), 0),
                         PARTITION,
                         new CursorStoreAccess<>(
                                 store.log(), store.cursors(), store.parked(), null, null, RecordSourceKind.LOG),

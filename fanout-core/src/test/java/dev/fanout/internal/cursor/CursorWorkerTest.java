@@ -258,7 +258,9 @@ class CursorWorkerTest {
         assertThat(ledger.stored.position()).isEqualTo(4);
         assertThat(ledger.stored.counts()).isEqualTo(new Counts(2, 0, 0, 0, 2, 0, 0));
         assertThat(ledger.gates).isEqualTo(Map.of(2L, 2L));
-        assertThat(ledger.parking).flatExtracting(Parking::blocked).containsExactly(new Blocked(1, 1, "odd", 1, 0));
+        assertThat(ledger.parking)
+                .flatExtracting(Parking::blocked)
+                .containsExactly(new Blocked(1, 1, "odd", 1, 0, false, false, null));
         assertThat(ledger.parking)
                 .flatExtracting(Parking::parked)
                 .containsExactly(new Aside(1, 1, 0, false), new Aside(1, 2, 2, false));

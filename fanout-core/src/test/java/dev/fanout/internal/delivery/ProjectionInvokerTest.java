@@ -30,6 +30,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -57,7 +58,7 @@ class ProjectionInvokerTest {
 
     private CursorReporter cursorReporter() {
         return new CursorReporter(
-                new Attachment(1, "search", "PLAIN", 1, "e", false, Duration.ZERO),
+                new Attachment(1, "search", "PLAIN", 1, "e", false, Duration.ZERO, OptionalInt.empty(), 0),
                 0,
                 null,
                 new CursorContext(

@@ -72,7 +72,7 @@ class WindowTest {
     void parking_an_entity_parks_its_waiting_events_and_needs_a_checkpoint_at_once() {
         partition.admit("a1", "a2");
 
-        window.park(new Blocked(entity("a"), 1, "invalid", 1, 0, false, false));
+        window.park(new Blocked(entity("a"), 1, "invalid", 1, 0, false, false, null));
 
         assertThat(window.isUrgent()).isTrue();
         CheckpointContent content = partition.checkpoint();

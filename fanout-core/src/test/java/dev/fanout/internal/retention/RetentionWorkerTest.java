@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -150,7 +151,7 @@ class RetentionWorkerTest {
     }
 
     private static Attachment delayed(int no, Duration delay) {
-        return new Attachment(no, "child-" + no, "PLAIN", 1, "e", false, delay);
+        return new Attachment(no, "child-" + no, "PLAIN", 1, "e", false, delay, OptionalInt.empty(), 0);
     }
 
     /** So many old records in one partition. */

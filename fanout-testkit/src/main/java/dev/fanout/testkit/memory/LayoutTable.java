@@ -386,8 +386,16 @@ final class LayoutTable {
         DeclarationChanges.currentName(name, children()).ifPresent(current -> {
             changeFormerNames(current, names -> names.remove(name));
             Attachment of = child(current).orElseThrow().attachment();
-            Attachment detached =
-                    new Attachment(attachmentNo(), name, of.kind(), of.stream(), of.epoch(), false, Duration.ZERO);
+            Attachment detached = new Attachment(
+                    attachmentNo(),
+                    name,
+                    of.kind(),
+                    of.stream(),
+                    of.epoch(),
+                    false,
+                    Duration.ZERO,
+                    OptionalInt.empty(),
+                    0);
             undoLog.put(children, name, new Stored(detached, State.DETACHED, false));
         });
     }

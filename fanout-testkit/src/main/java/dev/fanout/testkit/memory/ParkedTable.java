@@ -105,7 +105,14 @@ final class ParkedTable {
 
         ParkedRow retryable(boolean retryable, @Nullable PendingRequest request) {
             Blocked same = new Blocked(
-                    cause.entityNo(), cause.version(), cause.cause(), cause.attempts(), cause.answered(), retryable);
+                    cause.entityNo(),
+                    cause.version(),
+                    cause.cause(),
+                    cause.attempts(),
+                    cause.answered(),
+                    retryable,
+                    false,
+                    null);
             return new ParkedRow(parkedKey, partition, same, attempts, parkedAt, lastTriedAt, pending, request);
         }
 

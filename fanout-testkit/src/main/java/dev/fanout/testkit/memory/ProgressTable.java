@@ -94,7 +94,7 @@ final class ProgressTable {
         undoLog.put(
                 failures,
                 new CursorKey(failed.attachment(), failed.partition()),
-                new Status.Failure(now, failed.cause()));
+                new Status.Failure(now, failed.cause(), false));
     }
 
     /** Returns the cause of a last failure whose event has not passed its gate since. */
@@ -112,7 +112,7 @@ final class ProgressTable {
     void replaceCauses(UnaryOperator<String> change) {
         Map.copyOf(failures)
                 .forEach((cursorKey, failure) -> undoLog.put(
-                        failures, cursorKey, new Status.Failure(failure.at(), change.apply(failure.cause()))));
+                        failures, cursorKey, new Status.Failure(failure.at(), change.apply(failure.cause()), false)));
     }
 
     Optional<Status.Failure> failure(CursorKey cursorKey) {

@@ -266,8 +266,8 @@ abstract class AttachmentContract<T> extends AttachmentFixture<T> {
     @Test
     void a_queue_or_a_stream_is_not_rebuilt_whatever_kind_the_caller_declares() {
         attachments.attach(new Declaration.Child(
-                "link", "assets", "STREAM", "audit", Duration.ZERO, null, true, "00000000000000d6"));
-        attachments.attach(new Declaration.Child("jobs", "assets", "QUEUE", true, "00000000000000d7"));
+                "link", "assets", "STREAM", "audit", Duration.ZERO, null, true, "00000000000000d6", null));
+        attachments.attach(StoreRecords.child("jobs", "assets", "QUEUE", true, "00000000000000d7"));
         for (String child : List.of("link", "jobs")) {
             Order order = new Order(child, Form.DRILL, false, false, "00000000000000d8");
             assertThatThrownBy(() -> store.history().begin(order))
@@ -281,7 +281,7 @@ abstract class AttachmentContract<T> extends AttachmentFixture<T> {
         attachments.attach(child("below", "audit", true));
         for (int i = 0; i < 20; i++) {
             attachments.attach(new Declaration.Child(
-                    "link", "assets", "STREAM", "audit", Duration.ZERO, null, true, "00000000000000d4"));
+                    "link", "assets", "STREAM", "audit", Duration.ZERO, null, true, "00000000000000d4", null));
             CyclicBarrier together = new CyclicBarrier(2);
             Future<Boolean> detached = inBackground(() -> {
                 together.await();
@@ -307,7 +307,7 @@ abstract class AttachmentContract<T> extends AttachmentFixture<T> {
                 for (int i = 0; i < 15; i++) {
                     try {
                         store.attachments()
-                                .attach(new Declaration.Child(name + i, "assets", "PLAIN", false, "00000000000000d3"));
+                                .attach(StoreRecords.child(name + i, "assets", "PLAIN", false, "00000000000000d3"));
                     } catch (StartRefusedException full) {
                         return true;
                     }

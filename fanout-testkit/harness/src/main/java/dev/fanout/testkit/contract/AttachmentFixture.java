@@ -69,7 +69,7 @@ abstract class AttachmentFixture<T> extends StoreFixture<T> {
     private int epochs = 0x100;
 
     synchronized Declaration.Child child(String name, String stream, boolean fromBeginning) {
-        return new Declaration.Child(
+        return StoreRecords.child(
                 name, stream, "SELF_GATED", fromBeginning, "0000000000000" + Integer.toHexString(epochs++));
     }
 }

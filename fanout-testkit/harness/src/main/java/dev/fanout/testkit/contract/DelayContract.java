@@ -151,11 +151,11 @@ abstract class DelayContract<T> extends StoreFixture<T> {
     @Test
     void a_child_is_not_attached_with_another_filter_or_kind_than_it_has() {
         refused(
-                new Declaration.Child("search", "assets", "SELF_GATED", null, Duration.ZERO, "\"f\"", true, "c2"),
+                new Declaration.Child("search", "assets", "SELF_GATED", null, Duration.ZERO, "\"f\"", true, "c2", null),
                 "\"f\"",
                 "null");
         refused(
-                new Declaration.Child("search", "assets", "QUEUE", null, Duration.ZERO, null, true, "c3"),
+                new Declaration.Child("search", "assets", "QUEUE", null, Duration.ZERO, null, true, "c3", null),
                 "QUEUE",
                 "SELF_GATED");
     }

@@ -47,7 +47,7 @@ abstract class DeletionContract<T> extends AttachmentFixture<T> {
     @Test
     void a_stream_that_feeds_another_is_not_deleted() {
         attachments.attach(new Declaration.Child(
-                "link", "assets", "STREAM", "audit", Duration.ZERO, null, true, "00000000000000b1"));
+                "link", "assets", "STREAM", "audit", Duration.ZERO, null, true, "00000000000000b1", null));
 
         assertThat(attachments.delete("assets", 10)).isEqualTo(new Deletion.HasStreams(List.of("link")));
         assertThat(attachments.delete("audit", 10)).isEqualTo(new Deletion.Going(0));
@@ -59,7 +59,7 @@ abstract class DeletionContract<T> extends AttachmentFixture<T> {
     void a_child_that_publishes_to_a_deleted_stream_is_not_attached() {
         attachments.delete("audit", 10);
         assertThatThrownBy(() -> attachments.attach(new Declaration.Child(
-                        "link", "assets", "STREAM", "audit", Duration.ZERO, null, true, "00000000000000b1")))
+                        "link", "assets", "STREAM", "audit", Duration.ZERO, null, true, "00000000000000b1", null)))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContainingAll("link", "audit");
         assertThat(store.leases().survey().layout().attachment("link")).isEmpty();

@@ -19,7 +19,6 @@ import dev.fanout.spi.Claims.Dead;
 import dev.fanout.spi.Claims.Holding;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Cursors.Parking;
@@ -181,10 +180,10 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
         store.attachments().detach("search");
         store.attachments()
                 .attach(new Declaration.Child(
-                        "search", "assets", kind, null, Duration.ZERO, filter, false, "00000000000000e2"));
+                        "search", "assets", kind, null, Duration.ZERO, filter, false, "00000000000000e2", null));
         store.attachments()
                 .attach(new Declaration.Child(
-                        "late", "assets", kind, null, Duration.ZERO, filter, false, "00000000000000e3"));
+                        "late", "assets", kind, null, Duration.ZERO, filter, false, "00000000000000e3", null));
         store.attachments().rename("search", "index");
         store.attachments().rename("late", "unchanged");
         erasures.erase(List.of(A));
@@ -210,7 +209,7 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
         erasures.erase(List.of(A));
 
         store.attachments().detach("search");
-        store.attachments().attach(new Declaration.Child("search", "assets", ended.kind(), false, "00000000000000e2"));
+        store.attachments().attach(StoreRecords.child("search", "assets", ended.kind(), false, "00000000000000e2"));
 
         assertThat(evidence.ofChild(ended, List.of(a))).containsOnlyKeys(a);
     }
@@ -299,8 +298,8 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
     private void park(LogRecord... records) {
         Parking parking = new Parking(
                 Stream.of(records)
-                        .map(record ->
-                                new Blocked(record.entityNo(), record.event().version(), "mail", 3, 0))
+                        .map(record -> StoreRecords.blocked(
+                                record.entityNo(), record.event().version(), "mail", 3, 0))
                         .toList(),
                 Stream.of(records).map(Aside::of).toList(),
                 List.of());

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.fanout.spi.Appends.Route;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Cursors.Forward;
@@ -145,7 +144,7 @@ abstract class ForwardContract<T> extends StoreFixture<T> {
         long entity = gone.entityNo();
         long version = gone.event().version();
         Parking parkedEvent = new Parking(
-                List.of(new Blocked(entity, version, "broken", 1, 0)),
+                List.of(StoreRecords.blocked(entity, version, "broken", 1, 0)),
                 List.of(new Aside(entity, version, gone.position(), false)),
                 List.of());
         store.cursors().advance(checkpoint(0, parkedEvent, List.of()));

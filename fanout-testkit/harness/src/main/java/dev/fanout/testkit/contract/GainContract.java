@@ -145,7 +145,8 @@ abstract class GainContract<T> extends RebuildFixture<T> {
                 Duration.ZERO,
                 Filter.type(type).json(),
                 false,
-                "00000000000000d1");
+                "00000000000000d1",
+                null);
     }
 
     private void filter(String type) throws Exception {

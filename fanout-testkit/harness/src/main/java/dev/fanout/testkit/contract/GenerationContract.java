@@ -10,7 +10,6 @@ import dev.fanout.Rebuild.State;
 import dev.fanout.Status.Problem;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Cursors.Earlier;
@@ -266,7 +265,8 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
                 from.next(to, new Counts(to - parked, 0, 0, 0, parked, 0, 0)),
                 Map.of(first.entityNo(), first.version() - 1),
                 Map.of(),
-                new Parking(List.of(new Blocked(first.entityNo(), first.version(), "no", 1, 0)), last, List.of()),
+                new Parking(
+                        List.of(StoreRecords.blocked(first.entityNo(), first.version(), "no", 1, 0)), last, List.of()),
                 List.of(),
                 Optional.empty());
     }

@@ -84,7 +84,15 @@ abstract class InclusionContract<T> extends RebuildFixture<T> {
         assertRefused(AUDIT.including("assets"), "no chain or cycle");
         assertThatThrownBy(() -> store.attachments()
                         .attach(new Declaration.Child(
-                                "link", "assets", "STREAM", "audit", Duration.ZERO, null, false, "00000000000000c1")))
+                                "link",
+                                "assets",
+                                "STREAM",
+                                "audit",
+                                Duration.ZERO,
+                                null,
+                                false,
+                                "00000000000000c1",
+                                null)))
                 .hasMessageContaining("neither may have a parent");
 
         assertThat(inclusions.sources()).hasSize(1);

@@ -109,7 +109,7 @@ abstract class LagContract<T> extends RebuildFixture<T> {
     void the_lag_of_a_delayed_child_counts_only_due_records() throws Exception {
         Declaration.Child later = child("later", "assets", true);
         attachments.attach(new Declaration.Child(
-                "later", "assets", later.kind(), null, Duration.ofHours(1), null, true, later.epoch()));
+                "later", "assets", later.kind(), null, Duration.ofHours(1), null, true, later.epoch(), null));
         publishThree();
 
         assertThat(place("later", 0).head()).isEqualTo(3);
@@ -123,7 +123,7 @@ abstract class LagContract<T> extends RebuildFixture<T> {
     void records_removed_early_by_retention_count_as_due() throws Exception {
         Declaration.Child later = child("later", "assets", true);
         attachments.attach(new Declaration.Child(
-                "later", "assets", later.kind(), null, Duration.ofHours(1), null, true, later.epoch()));
+                "later", "assets", later.kind(), null, Duration.ofHours(1), null, true, later.epoch(), null));
         publishThree();
         Instant soon = store.retention().now().plus(Duration.ofHours(1));
         removeUnread(take("retention"), assets(0), 0, soon, 10);

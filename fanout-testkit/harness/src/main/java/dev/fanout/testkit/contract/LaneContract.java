@@ -154,7 +154,7 @@ abstract class LaneContract<T> extends StoreFixture<T> {
     }
 
     private Route onBulk() {
-        return new Route(BULK, bulk.stream(), bulk.partition());
+        return new Route(BULK, bulk.stream(), bulk.partition(), null);
     }
 
     private List<Event> eventsOf(StreamPartition partition) {

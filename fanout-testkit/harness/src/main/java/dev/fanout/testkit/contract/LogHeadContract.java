@@ -59,7 +59,7 @@ abstract class LogHeadContract<T> extends AttachmentFixture<T> {
     @Test
     void an_event_waits_in_its_lane_and_then_at_the_forwarding_child() throws Exception {
         attachments.attach(new Declaration.Child(
-                "link", "assets", "STREAM", "audit", Duration.ZERO, null, true, "00000000000000b1"));
+                "link", "assets", "STREAM", "audit", Duration.ZERO, null, true, "00000000000000b1", null));
         assertThat(heads.upstreamWaits("unknown")).isEmpty();
         assertThat(occupied("audit")).containsExactly(false, false, false);
 

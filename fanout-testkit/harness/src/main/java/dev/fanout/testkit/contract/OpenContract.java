@@ -46,7 +46,7 @@ abstract class OpenContract<T> extends StoreFixture<T> {
 
     @Test
     void opening_again_changes_nothing_and_keeps_the_epoch() throws Exception {
-        Declaration.Child again = new Declaration.Child("search", "assets", "SELF_GATED", true, "00000000000000ff");
+        Declaration.Child again = StoreRecords.child("search", "assets", "SELF_GATED", true, "00000000000000ff");
         Layout reopened = harness.connect().open(declaring(List.of(ASSETS, AUDIT), List.of(again, TABLE)));
         assertThat(reopened).isEqualTo(layout);
     }
@@ -78,7 +78,7 @@ abstract class OpenContract<T> extends StoreFixture<T> {
     @Test
     void a_child_declared_on_another_stream_is_refused_with_both_values() throws Exception {
         Store<T> other = harness.connect();
-        Declaration.Child moved = new Declaration.Child("search", "audit", "SELF_GATED", true, "00000000000000ff");
+        Declaration.Child moved = StoreRecords.child("search", "audit", "SELF_GATED", true, "00000000000000ff");
         assertThatThrownBy(() -> other.open(declaring(List.of(), List.of(moved))))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContainingAll("search", "assets", "audit");
@@ -106,7 +106,7 @@ abstract class OpenContract<T> extends StoreFixture<T> {
 
     private static List<Declaration.Child> children(String name, int count) {
         return IntStream.range(0, count)
-                .mapToObj(i -> new Declaration.Child(name + i, "assets", "PLAIN", false, "00000000000000b1"))
+                .mapToObj(i -> StoreRecords.child(name + i, "assets", "PLAIN", false, "00000000000000b1"))
                 .toList();
     }
 
@@ -172,19 +172,20 @@ abstract class OpenContract<T> extends StoreFixture<T> {
     }
 
     private static Declaration.Child filtering(@Nullable String filter) {
-        return new Declaration.Child("picky", "assets", "PLAIN", null, Duration.ZERO, filter, true, "00000000000000b1");
+        return new Declaration.Child(
+                "picky", "assets", "PLAIN", null, Duration.ZERO, filter, true, "00000000000000b1", null);
     }
 
     @Test
     void a_child_that_publishes_to_a_stream_is_stored_with_it() throws Exception {
         Declaration.Child link = new Declaration.Child(
-                "link", "assets", "STREAM", "audit", Duration.ZERO, null, true, "00000000000000b1");
+                "link", "assets", "STREAM", "audit", Duration.ZERO, null, true, "00000000000000b1", null);
         Layout linked = harness.connect().open(declaring(List.of(), List.of(link)));
         assertThat(linked.feeding(linked.stream("audit").orElseThrow()))
                 .hasValue(linked.attachment("link").orElseThrow());
         assertThat(linked.feeding(linked.stream("assets").orElseThrow())).isEmpty();
         Declaration.Child elsewhere = new Declaration.Child(
-                "link", "assets", "STREAM", "later", Duration.ZERO, null, true, "00000000000000b1");
+                "link", "assets", "STREAM", "later", Duration.ZERO, null, true, "00000000000000b1", null);
         Store<T> other = harness.connect();
         assertThatThrownBy(() -> other.open(declaring(List.of(LATER), List.of(elsewhere))))
                 .isInstanceOf(StartRefusedException.class)
@@ -204,7 +205,7 @@ abstract class OpenContract<T> extends StoreFixture<T> {
         return declaring(
                 List.of(),
                 List.of(new Declaration.Child(
-                        "later", "assets", "PLAIN", null, delay, null, true, "00000000000000b1")));
+                        "later", "assets", "PLAIN", null, delay, null, true, "00000000000000b1", null)));
     }
 
     @Test
@@ -213,7 +214,7 @@ abstract class OpenContract<T> extends StoreFixture<T> {
         List<Future<Layout>> opening = new ArrayList<>();
         for (int i = 0; i < 8; i++) {
             Store<T> process = harness.connect();
-            Declaration.Child child = new Declaration.Child("late", "later", "PLAIN", false, "000000000000000" + i);
+            Declaration.Child child = StoreRecords.child("late", "later", "PLAIN", false, "000000000000000" + i);
             Declaration declaration = declaring(List.of(LATER), List.of(child));
             opening.add(inBackground(() -> {
                 together.await(60, TimeUnit.SECONDS);
@@ -233,8 +234,7 @@ abstract class OpenContract<T> extends StoreFixture<T> {
     }
 
     private Layout.Attachment attach(String name, boolean fromBeginning) throws Exception {
-        Declaration.Child child =
-                new Declaration.Child(name, "assets", "SELF_GATED", fromBeginning, "00000000000000b1");
+        Declaration.Child child = StoreRecords.child(name, "assets", "SELF_GATED", fromBeginning, "00000000000000b1");
         return harness.connect()
                 .open(declaring(List.of(), List.of(child)))
                 .attachment(name)

@@ -160,7 +160,7 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     void another_attempt_adds_up_and_keeps_the_time_of_parking() {
         parkAll();
         ParkedEntity before = listed(0);
-        Blocked again = new Blocked(a, 2, "worse", 4, 0);
+        Blocked again = StoreRecords.blocked(a, 2, "worse", 4, 0);
         checkpoint(Map.of(), new Parking(List.of(again), List.of(), List.of()));
         ParkedEntity after = listed(0);
         assertThat(after.attempts()).isEqualTo(before.attempts() + 4);
@@ -249,7 +249,7 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
         parkAll();
         request("a", Wish.REQUEUE);
         request("b", Wish.REQUEUE);
-        checkpoint(Map.of(), new Parking(List.of(new Blocked(a, 1, "no", 1, 1)), List.of(), List.of()));
+        checkpoint(Map.of(), new Parking(List.of(StoreRecords.blocked(a, 1, "no", 1, 1)), List.of(), List.of()));
         assertThat(requests()).extracting(Request::entityNo).containsExactly(b);
         checkpoint(Map.of(b, 1L), freeing(new Freed(b, 1, true)));
         assertThat(requests()).isEmpty();
@@ -261,9 +261,11 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
         request("a", Wish.REQUEUE);
         Request first = requests().get(0);
         request("a", Wish.DISCARD);
-        checkpoint(Map.of(), new Parking(List.of(new Blocked(a, 1, "no", 1, first.asks())), List.of(), List.of()));
+        checkpoint(
+                Map.of(),
+                new Parking(List.of(StoreRecords.blocked(a, 1, "no", 1, first.asks())), List.of(), List.of()));
         assertThat(requests()).containsExactly(new Request(a, AppendBuilder.asset("a"), Wish.DISCARD, 3, 2));
-        checkpoint(Map.of(), new Parking(List.of(new Blocked(a, 1, "no", 1, 2)), List.of(), List.of()));
+        checkpoint(Map.of(), new Parking(List.of(StoreRecords.blocked(a, 1, "no", 1, 2)), List.of(), List.of()));
         assertThat(requests()).isEmpty();
         request("a", Wish.REQUEUE);
         assertThat(requests()).containsExactly(new Request(a, AppendBuilder.asset("a"), Wish.REQUEUE, 3, 3));
@@ -286,7 +288,9 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     @Test
     void any_text_is_a_cause() {
         String text = "a\0b\ud800c\udc00\ud83d\ude42" + "x".repeat(1_000_000);
-        checkpoint(Map.of(), new Parking(List.of(new Blocked(a, 1, text, 1, 0)), List.of(parkedEvent(0)), List.of()));
+        checkpoint(
+                Map.of(),
+                new Parking(List.of(StoreRecords.blocked(a, 1, text, 1, 0)), List.of(parkedEvent(0)), List.of()));
         assertThat(listed(0).cause()).startsWith("a\ufffdb\ufffdc\ufffd\ud83d\ude42x");
         assertThat(listed(0).cause().length()).isBetween(1_000, 10_000);
     }
@@ -294,7 +298,9 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     @Test
     void a_cause_is_not_cut_within_a_character() {
         String text = "x" + "\ud83d\ude42".repeat(10_000);
-        checkpoint(Map.of(), new Parking(List.of(new Blocked(a, 1, text, 1, 0)), List.of(parkedEvent(0)), List.of()));
+        checkpoint(
+                Map.of(),
+                new Parking(List.of(StoreRecords.blocked(a, 1, text, 1, 0)), List.of(parkedEvent(0)), List.of()));
         assertThat(listed(0).cause()).startsWith("x\ud83d\ude42");
     }
 
@@ -384,7 +390,7 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
         assertThat(causes(10)).extracting(ParkedCause::example).containsExactly("too large", "malformed");
         assertThat(causes(1)).hasSize(1);
 
-        checkpoint(Map.of(), new Parking(List.of(new Blocked(a, 1, "malformed", 1, 0)), List.of(), List.of()));
+        checkpoint(Map.of(), new Parking(List.of(StoreRecords.blocked(a, 1, "malformed", 1, 0)), List.of(), List.of()));
 
         assertThat(causes(10)).extracting(ParkedCause::entities).containsExactly(2L);
     }
@@ -418,7 +424,7 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
         checkpoint(
                 Map.of(),
                 new Parking(
-                        List.of(new Blocked(a, 1, causeOfA, 1, 0), new Blocked(b, 1, causeOfB, 1, 0)),
+                        List.of(StoreRecords.blocked(a, 1, causeOfA, 1, 0), StoreRecords.blocked(b, 1, causeOfB, 1, 0)),
                         List.of(parkedEvent(0), parkedEvent(1)),
                         List.of()));
     }
@@ -433,7 +439,7 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     }
 
     private static Blocked blocked(long entity, long version) {
-        return new Blocked(entity, version, "no", 3, 0);
+        return StoreRecords.blocked(entity, version, "no", 3, 0);
     }
 
     private Aside parkedEvent(int position) {

@@ -21,7 +21,6 @@ import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.Declaration;
 import dev.fanout.spi.FencedException;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
@@ -56,7 +55,7 @@ abstract class QueueContract<T> extends StoreFixture<T> {
     @BeforeEach
     void attachAndPublish() throws Exception {
         queues = store.queues();
-        store.attachments().attach(new Declaration.Child(QUEUE, "assets", "QUEUE", true, "00000000000000c1"));
+        store.attachments().attach(StoreRecords.child(QUEUE, "assets", "QUEUE", true, "00000000000000c1"));
         queue = store.leases().survey().layout().attachment(QUEUE).orElseThrow();
         for (int i = 0; i < 4; i++) {
             appended(AppendBuilder.to("1").event(route(assets(0))));
@@ -315,7 +314,7 @@ abstract class QueueContract<T> extends StoreFixture<T> {
     void pruning_keeps_delivery_records_of_events_that_a_reattached_queue_has_parked() {
         Enqueued all = deliveredAndAttachedAnew(0, 1, 2);
         List<Aside> parkedEvent = read(assets(0)).stream().map(Aside::of).toList();
-        Blocked first = new Blocked(parkedEvent.get(0).entityNo(), 1, "the filter fails", 1, 0);
+        Blocked first = StoreRecords.blocked(parkedEvent.get(0).entityNo(), 1, "the filter fails", 1, 0);
         store.cursors().advance(checkpoint(4, new Parking(List.of(first), parkedEvent, List.of())));
         removeAllButTheLast();
         store.cursors().advance(checkpoint(0, all));
@@ -327,7 +326,7 @@ abstract class QueueContract<T> extends StoreFixture<T> {
         Enqueued all = items(stored("a").no(), positions);
         store.cursors().advance(checkpoint(4, all));
         store.attachments().detach(QUEUE);
-        store.attachments().attach(new Declaration.Child(QUEUE, "assets", "QUEUE", true, "00000000000000c2"));
+        store.attachments().attach(StoreRecords.child(QUEUE, "assets", "QUEUE", true, "00000000000000c2"));
         queue = store.leases().survey().layout().attachment(QUEUE).orElseThrow();
         lease = take("child/jobs/0");
         return all;

@@ -10,7 +10,6 @@ import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.Declaration;
 import dev.fanout.spi.Layout.Attachment;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.LogRecord;
@@ -47,7 +46,7 @@ abstract class QueueFixture<T> extends StoreFixture<T> {
     @BeforeEach
     void attachAndPublish() throws Exception {
         claims = store.claims();
-        store.attachments().attach(new Declaration.Child(QUEUE, "assets", "QUEUE", true, "00000000000000c1"));
+        store.attachments().attach(StoreRecords.child(QUEUE, "assets", "QUEUE", true, "00000000000000c1"));
         queue = store.leases().survey().layout().attachment(QUEUE).orElseThrow();
         for (int i = 0; i < 3; i++) {
             for (String id : List.of("a", "b", "c")) {

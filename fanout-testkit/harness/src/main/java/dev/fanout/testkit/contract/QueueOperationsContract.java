@@ -9,7 +9,6 @@ import dev.fanout.Queue.Statistics;
 import dev.fanout.spi.Claims.Claim;
 import dev.fanout.spi.Claims.Dead;
 import dev.fanout.spi.Claims.Holding;
-import dev.fanout.spi.Declaration;
 import dev.fanout.spi.Queues.Enqueued;
 import dev.fanout.spi.Queues.Registration;
 import java.time.Duration;
@@ -96,7 +95,7 @@ abstract class QueueOperationsContract<T> extends QueueFixture<T> {
         for (int i = 0; i < 5; i++) {
             registerAndEnqueue(InstanceSpec.of("instance-" + i));
         }
-        store.attachments().attach(new Declaration.Child("small", "assets", "QUEUE", true, "00000000000000c2"));
+        store.attachments().attach(StoreRecords.child("small", "assets", "QUEUE", true, "00000000000000c2"));
         store.queues().register("small", List.of(new Registration(InstanceSpec.of("only"), null)));
         long only = claims.line("small", TENANT, "only").orElseThrow().no();
         enqueue(new Enqueued(items(only, read(assets(0))), List.of(), Set.of()));

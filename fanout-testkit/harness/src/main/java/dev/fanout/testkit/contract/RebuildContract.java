@@ -144,7 +144,7 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
     }
 
     private static Declaration.Child publishing(String name, String from, String to) {
-        return new Declaration.Child(name, from, "STREAM", to, Duration.ZERO, null, true, "00000000000000f7");
+        return new Declaration.Child(name, from, "STREAM", to, Duration.ZERO, null, true, "00000000000000f7", null);
     }
 
     @Test

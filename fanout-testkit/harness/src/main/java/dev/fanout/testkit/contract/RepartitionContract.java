@@ -354,7 +354,7 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
 
     private Attachment attach(String name, boolean fromBeginning, Duration delay) {
         String epoch = fromBeginning ? "00000000000000d1" : "00000000000000d2";
-        store.attachments().attach(new Declaration.Child(name, "assets", "SELF_GATED", fromBeginning, epoch));
+        store.attachments().attach(StoreRecords.child(name, "assets", "SELF_GATED", fromBeginning, epoch));
         store.attachments().delay(name, delay);
         return now().attachment(name).orElseThrow();
     }
@@ -373,8 +373,7 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
     /** Attaches a child from the beginning, and returns its positions in some partitions. */
     private List<Long> startsOfNewChild(int number, int... partitions) {
         String name = "new-" + number;
-        store.attachments()
-                .attach(new Declaration.Child(name, "assets", "SELF_GATED", true, "00000000000000e" + number));
+        store.attachments().attach(StoreRecords.child(name, "assets", "SELF_GATED", true, "00000000000000e" + number));
         Attachment child = now().attachment(name).orElseThrow();
         return Arrays.stream(partitions)
                 .mapToObj(partition -> store.cursors().cursor(child, partition).position())
@@ -388,7 +387,7 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
     /** Moves the cursor of the child {@code search} to the end, and parks version 3 of the entity c. */
     private LogRecord parkLastRecord() {
         LogRecord last = read(assets(0)).get(RECORDS - 1);
-        Blocked blocked = new Blocked(last.entityNo(), 3, "broken", 1, 0);
+        Blocked blocked = StoreRecords.blocked(last.entityNo(), 3, "broken", 1, 0);
         advance(
                 take("child/search/0"),
                 child("search"),

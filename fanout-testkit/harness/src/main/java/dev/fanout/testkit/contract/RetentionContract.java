@@ -91,7 +91,7 @@ abstract class RetentionContract<T> extends StoreFixture<T> {
     void a_child_that_begins_at_the_beginning_begins_at_the_oldest_kept_record() throws Exception {
         publish(5);
         retention.remove(retentionLease, assets(0), 0, retention.now().plus(HOUR), 3);
-        store.attachments().attach(new Declaration.Child("all", "assets", "PLAIN", true, "00000000000000d1"));
+        store.attachments().attach(StoreRecords.child("all", "assets", "PLAIN", true, "00000000000000d1"));
 
         Layout.Attachment all =
                 store.leases().survey().layout().attachment("all").orElseThrow();
@@ -111,7 +111,7 @@ abstract class RetentionContract<T> extends StoreFixture<T> {
     void a_delay_extends_a_shorter_retention() throws Exception {
         store.attachments()
                 .attach(new Declaration.Child(
-                        "late", "assets", "PLAIN", null, Duration.ofDays(30), null, false, "00000000000000d1"));
+                        "late", "assets", "PLAIN", null, Duration.ofDays(30), null, false, "00000000000000d1", null));
         open(ASSETS.retention(Duration.ofDays(3)), Settings.defaults());
 
         assertThat(kept()).isEqualTo(Duration.ofDays(3));
@@ -122,7 +122,7 @@ abstract class RetentionContract<T> extends StoreFixture<T> {
     @Test
     void a_child_holds_its_unread_records_until_it_drops_them_or_is_detached() throws Exception {
         publish(2);
-        store.attachments().attach(new Declaration.Child("mail", "assets", "PLAIN", false, "00000000000000d1"));
+        store.attachments().attach(StoreRecords.child("mail", "assets", "PLAIN", false, "00000000000000d1"));
         store.attachments().pause("mail", true);
         int mail = store.leases()
                 .survey()

@@ -645,7 +645,8 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
     private void park(String id, long version, int answered, boolean retryable, boolean automatic) {
         List<LogRecord> records = records(id);
-        Blocked blocked = new Blocked(records.get(0).entityNo(), version, "broken", 1, answered, retryable, automatic);
+        Blocked blocked =
+                new Blocked(records.get(0).entityNo(), version, "broken", 1, answered, retryable, automatic, null);
         Parking parking =
                 new Parking(List.of(blocked), records.stream().map(Aside::of).toList(), List.of());
         Cursor from = store.cursors().cursor(queue, 0);

@@ -134,7 +134,7 @@ abstract class RolloutContract<T> extends AttachmentFixture<T> {
     @Test
     void an_incomplete_child_and_those_downstream_need_a_rebuild() {
         attachments.attach(new Declaration.Child(
-                "link", "assets", "STREAM", "audit", Duration.ZERO, null, true, "00000000000000e2"));
+                "link", "assets", "STREAM", "audit", Duration.ZERO, null, true, "00000000000000e2", null));
         attachments.attach(child("reader", "audit", true));
 
         histories().markIncomplete(stored("link").attachment().no());
@@ -179,7 +179,7 @@ abstract class RolloutContract<T> extends AttachmentFixture<T> {
     private void declare(@Nullable String filter) {
         histories(); // a store without histories may refuse a changed filter
         Declaration.Child search = new Declaration.Child(
-                "search", "assets", SEARCH.kind(), null, Duration.ZERO, filter, true, SEARCH.epoch());
+                "search", "assets", SEARCH.kind(), null, Duration.ZERO, filter, true, SEARCH.epoch(), null);
         store.open(new Declaration(List.of(ASSETS, AUDIT), List.of(search), new TextCodec(), Settings.defaults()));
     }
 

@@ -39,9 +39,9 @@ abstract class StoreFixture<T> {
             StreamSpec.named("assets").entities("asset").partitions(2);
     static final StreamSpec AUDIT = StreamSpec.named("audit");
     static final Declaration.Child SEARCH =
-            new Declaration.Child("search", "assets", "SELF_GATED", true, "00000000000000a1");
+            StoreRecords.child("search", "assets", "SELF_GATED", true, "00000000000000a1");
     static final Declaration.Child TABLE =
-            new Declaration.Child("table", "assets", "TRANSACTIONAL", true, "00000000000000a2");
+            StoreRecords.child("table", "assets", "TRANSACTIONAL", true, "00000000000000a2");
 
     Harness<T> harness;
     Store<T> store;
@@ -88,7 +88,7 @@ abstract class StoreFixture<T> {
     }
 
     static Route route(StreamPartition to) {
-        return new Route(PollBuilder.LANE, to.stream(), to.partition());
+        return new Route(PollBuilder.LANE, to.stream(), to.partition(), null);
     }
 
     /** Declares {@code dropBehind} for every attached child. */

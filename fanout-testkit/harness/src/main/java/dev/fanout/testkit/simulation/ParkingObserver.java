@@ -8,7 +8,6 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Store;
 import dev.fanout.testkit.internal.ForwardingStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -43,12 +42,6 @@ final class ParkingObserver extends ForwardingStore<MemoryTransaction> {
 
     private record ObservedCursors(Cursors<MemoryTransaction> cursors, Consumer<List<Cursors.Blocked>> onStored)
             implements Cursors<MemoryTransaction> {
-
-        @Override
-        @Deprecated
-        public Duration patience(MemoryTransaction tx) {
-            return cursors.patience(tx);
-        }
 
         @Override
         public void advance(Advance advance) {

@@ -246,12 +246,6 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
         }
 
         @Override
-        @Deprecated
-        public Duration patience(MemoryTransaction tx) {
-            return cursors.patience(tx);
-        }
-
-        @Override
         public long gateBound(Layout.Attachment attachment) {
             return cursors.gateBound(attachment);
         }

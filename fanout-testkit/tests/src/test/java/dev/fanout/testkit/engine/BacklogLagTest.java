@@ -38,7 +38,7 @@ class BacklogLagTest {
     private final VirtualPlatform time = VirtualPlatform.seeded(1);
     private final MemoryDatabase database =
             MemoryDatabase.create(SteppingClock.over(time::nanoTime, Instant.parse("2026-01-01T00:00:00Z")));
-    private Reading reading = new Reading(List.of(), List.of(), Optional.empty());
+    private Reading reading = new Reading(List.of(), List.of(), Optional.empty(), List.of(), List.of());
 
     @Test
     void a_child_that_is_slower_than_the_relay_is_not_stuck_while_a_backlog_drains() {
@@ -159,7 +159,7 @@ class BacklogLagTest {
     }
 
     private static Reading reading(List<Lane> lanes, Place... places) {
-        return new Reading(lanes, List.of(places), Optional.empty());
+        return new Reading(lanes, List.of(places), Optional.empty(), List.of(), List.of());
     }
 
     private static Lane lane(int lane, long waiting) {

@@ -25,6 +25,7 @@ import dev.fanout.spi.Outbox.Placed;
 import dev.fanout.spi.Outbox.Request;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.spi.Wakes;
+import dev.fanout.testkit.contract.StoreRecords;
 import dev.fanout.testkit.spi.VirtualPlatform;
 import java.time.Duration;
 import java.time.Instant;
@@ -259,7 +260,7 @@ class MemoryFaultsTest {
     private Layout.Attachment attached() {
         return store.open(new Declaration(
                         List.of(StreamSpec.named("s").entities("asset").partitions(1)),
-                        List.of(new Declaration.Child("c", "s", "PLAIN", true, "00000000000000a1")),
+                        List.of(StoreRecords.child("c", "s", "PLAIN", true, "00000000000000a1")),
                         UnopenedCodec.INSTANCE,
                         Settings.defaults()))
                 .attachment("c")
@@ -290,7 +291,7 @@ class MemoryFaultsTest {
     }
 
     private void append(MemoryTransaction tx, String id) {
-        Route route = new Route(0, PARTITION.stream(), PARTITION.partition());
+        Route route = new Route(0, PARTITION.stream(), PARTITION.partition(), null);
         NewEvent event = new NewEvent(UUID.randomUUID(), "asset.changed", "{}", Map.of(), false, List.of(route));
         store.appends()
                 .append(

@@ -235,7 +235,7 @@ class MemoryStoreTest {
     }
 
     private void append(MemoryTransaction tx, String id) {
-        Route route = new Route(0, PARTITION.stream(), PARTITION.partition());
+        Route route = new Route(0, PARTITION.stream(), PARTITION.partition(), null);
         NewEvent event = new NewEvent(UUID.randomUUID(), "asset.changed", "{}", Map.of(), false, List.of(route));
         EntityAppend append = new EntityAppend(
                 EntityRef.of("asset", id),

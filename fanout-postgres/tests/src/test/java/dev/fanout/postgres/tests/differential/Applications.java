@@ -54,7 +54,8 @@ final class Applications {
         }
 
         private Route route(String stream, Book book) {
-            return new Route(stream.equals("audit") ? 1 : 0, book.number(stream), World.partition(stream, entity));
+            return new Route(
+                    stream.equals("audit") ? 1 : 0, book.number(stream), World.partition(stream, entity), null);
         }
 
         private static NewEvent with(NewEvent event, List<Route> routes) {

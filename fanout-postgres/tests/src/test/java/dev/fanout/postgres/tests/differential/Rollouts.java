@@ -69,7 +69,8 @@ final class Rollouts {
                     usual.delay(),
                     filter.isEmpty() ? null : filter,
                     usual.fromBeginning(),
-                    usual.epoch());
+                    usual.epoch(),
+                    null);
             return Children.words(
                     side.store.open(new Declaration(all.streams(), List.of(changed), all.codec(), all.settings())),
                     side.book);

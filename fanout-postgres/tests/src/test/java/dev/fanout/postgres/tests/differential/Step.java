@@ -154,7 +154,7 @@ final class Step {
             passed.put(entity, gate.version());
         }
         if (attachment.target().isPresent()) {
-            Route route = new Route(0, attachment.target().getAsInt(), 0);
+            Route route = new Route(0, attachment.target().getAsInt(), 0, null);
             forwarded.add(new Forward(position, entity, version, route));
         }
         if (isQueue()) {
@@ -164,7 +164,9 @@ final class Step {
 
     private void block(long entity, long version, int answered) {
         String cause = "cause " + random.nextInt(100);
-        blocked.put(entity, new Blocked(entity, version, cause, 1 + random.nextInt(3), answered, version % 3 != 0));
+        blocked.put(
+                entity,
+                new Blocked(entity, version, cause, 1 + random.nextInt(3), answered, version % 3 != 0, false, null));
     }
 
     private void park(LogRecord record) {

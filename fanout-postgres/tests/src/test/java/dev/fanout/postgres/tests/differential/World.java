@@ -9,6 +9,7 @@ import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
 import dev.fanout.StreamSpec.Partitioner;
 import dev.fanout.spi.Declaration;
+import dev.fanout.testkit.contract.StoreRecords;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -77,11 +78,12 @@ final class World {
     static Declaration.Child child(String name, int nth) {
         String epoch = epoch(name, nth);
         return switch (name) {
-            case "table" -> new Declaration.Child(name, "assets", "TRANSACTIONAL", false, epoch);
-            case "late" -> new Declaration.Child(name, "audit", "PLAIN", null, DELAY, null, true, epoch);
-            case "link" -> new Declaration.Child(name, "assets", "STREAM", "copies", Duration.ZERO, null, true, epoch);
-            case QUEUE -> new Declaration.Child(name, "assets", "QUEUE", true, epoch);
-            default -> new Declaration.Child(name, "assets", "SELF_GATED", true, epoch);
+            case "table" -> StoreRecords.child(name, "assets", "TRANSACTIONAL", false, epoch);
+            case "late" -> new Declaration.Child(name, "audit", "PLAIN", null, DELAY, null, true, epoch, null);
+            case "link" ->
+                new Declaration.Child(name, "assets", "STREAM", "copies", Duration.ZERO, null, true, epoch, null);
+            case QUEUE -> StoreRecords.child(name, "assets", "QUEUE", true, epoch);
+            default -> StoreRecords.child(name, "assets", "SELF_GATED", true, epoch);
         };
     }
 

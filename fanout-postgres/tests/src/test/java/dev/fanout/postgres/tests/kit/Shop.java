@@ -84,7 +84,7 @@ public final class Shop implements AutoCloseable {
 
     public NewEvent event(String type, String payload) {
         int assets = layout.stream("assets").orElseThrow().no();
-        return new NewEvent(UUID.randomUUID(), type, payload, Map.of(), false, List.of(new Route(0, assets, 0)));
+        return new NewEvent(UUID.randomUUID(), type, payload, Map.of(), false, List.of(new Route(0, assets, 0, null)));
     }
 
     public Optional<Entity> find(String id) {

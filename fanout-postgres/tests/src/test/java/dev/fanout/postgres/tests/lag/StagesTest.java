@@ -74,10 +74,15 @@ class StagesTest {
         awaitApplied(append());
         Duration took = Duration.ofNanos(System.nanoTime() - begun);
 
-        Status.Latency latency = fanout.status().latency();
-        assertThat(latency.total()).isPositive().isLessThanOrEqualTo(took);
-        assertThat(latency.relay()).isPositive();
-        assertThat(latency.apply()).isPositive();
+        Status status = fanout.status();
+        Status.Lane lane = status.lanes().get(0);
+        Duration apply = status.children().stream()
+                .map(Status.Child::apply)
+                .max(Duration::compareTo)
+                .orElseThrow();
+        assertThat(lane.asleep().plus(lane.relay()).plus(apply)).isPositive().isLessThanOrEqualTo(took);
+        assertThat(lane.relay()).isPositive();
+        assertThat(apply).isPositive();
     }
 
     /** With nothing to publish, only its silence tells. */

@@ -14,6 +14,7 @@ import dev.fanout.spi.Declaration;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TcpProxy;
 import dev.fanout.testkit.TestDatabase;
+import dev.fanout.testkit.contract.StoreRecords;
 import java.util.List;
 import javax.sql.DataSource;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -239,7 +240,7 @@ class StartRefusedTest {
     private static Declaration child(String stream, String kind) {
         return new Declaration(
                 List.of(Shop.ASSETS, StreamSpec.named("audit")),
-                List.of(new Declaration.Child("search", stream, kind, true, "e")),
+                List.of(StoreRecords.child("search", stream, kind, true, "e")),
                 Shop.CODEC,
                 Settings.defaults());
     }

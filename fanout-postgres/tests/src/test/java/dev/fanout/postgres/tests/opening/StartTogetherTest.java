@@ -13,6 +13,7 @@ import dev.fanout.spi.Declaration;
 import dev.fanout.spi.Layout;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
+import dev.fanout.testkit.contract.StoreRecords;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -127,7 +128,7 @@ class StartTogetherTest {
     private static Declaration declaration(String epoch) {
         return new Declaration(
                 List.of(Shop.ASSETS, StreamSpec.named("audit")),
-                List.of(new Declaration.Child("asset-search", "assets", "PLAIN", false, epoch)),
+                List.of(StoreRecords.child("asset-search", "assets", "PLAIN", false, epoch)),
                 Shop.CODEC,
                 Settings.defaults());
     }

@@ -14,7 +14,6 @@ import dev.fanout.spi.Appends.NewEvent;
 import dev.fanout.spi.Appends.Route;
 import dev.fanout.spi.Cursors.Advance;
 import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Blocked;
 import dev.fanout.spi.Cursors.Counts;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Cursors.Forward;
@@ -31,6 +30,7 @@ import dev.fanout.spi.Outbox.Publication;
 import dev.fanout.spi.StreamPartition;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
+import dev.fanout.testkit.contract.StoreRecords;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
@@ -73,7 +73,7 @@ class FenceTest {
         unfenced = PostgresStore.of(Unfenced.of(database.dataSource()));
         Declaration declaration = new Declaration(
                 List.of(StreamSpec.named("assets").entities("asset")),
-                List.of(new Declaration.Child("search", "assets", "TRANSACTIONAL", true, "00000000000000aa")),
+                List.of(StoreRecords.child("search", "assets", "TRANSACTIONAL", true, "00000000000000aa")),
                 Shop.CODEC,
                 Settings.defaults());
         layout = fenced.open(declaration);
@@ -164,7 +164,7 @@ class FenceTest {
     void a_stale_cursor_passes_nothing_on_and_without_the_fence_it_would() {
         publish(unfenced);
         int stream = layout.stream("assets").orElseThrow().no();
-        List<Forward> forward = List.of(new Forward(0, entity(), 1, new Route(0, stream, 0)));
+        List<Forward> forward = List.of(new Forward(0, entity(), 1, new Route(0, stream, 0, null)));
         Advance passing = step(Cursor.START, Parking.NONE, forward);
         assertThatThrownBy(() -> fenced.cursors().advance(passing)).isInstanceOf(FencedException.class);
         assertThat(database.number("select count(*) from fanout.outbox")).isZero();
@@ -210,8 +210,7 @@ class FenceTest {
         publish(unfenced);
         Lease owner = take("child/search/0");
         fenced.attachments().detach("search");
-        fenced.attachments()
-                .attach(new Declaration.Child("search", "assets", "TRANSACTIONAL", false, "00000000000000ab"));
+        fenced.attachments().attach(StoreRecords.child("search", "assets", "TRANSACTIONAL", false, "00000000000000ab"));
         child = owner;
         assertThatThrownBy(() -> fenced.cursors().advance(step())).isInstanceOf(FencedException.class);
         Layout.Attachment moved =
@@ -227,7 +226,7 @@ class FenceTest {
 
     private Parking parked() {
         return new Parking(
-                List.of(new Blocked(entity(), 1, "broken", 1, 0)),
+                List.of(StoreRecords.blocked(entity(), 1, "broken", 1, 0)),
                 List.of(new Aside(entity(), 1, 0, false)),
                 List.of());
     }
@@ -292,7 +291,7 @@ class FenceTest {
     private void append() throws Exception {
         int stream = layout.stream("assets").orElseThrow().no();
         NewEvent event = new NewEvent(
-                UUID.randomUUID(), "asset.renamed", "{}", Map.of(), false, List.of(new Route(0, stream, 0)));
+                UUID.randomUUID(), "asset.renamed", "{}", Map.of(), false, List.of(new Route(0, stream, 0, null)));
         fenced.appends()
                 .inTransaction(tx -> fenced.appends()
                         .append(

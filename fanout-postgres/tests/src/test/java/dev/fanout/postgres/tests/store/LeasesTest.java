@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -188,7 +189,9 @@ class LeasesTest {
                 parts.stream(),
                 "00000000000000bb",
                 false,
-                Duration.ZERO);
+                Duration.ZERO,
+                OptionalInt.empty(),
+                0);
         Cursors.Cursor stands = parts.cursors.cursor(parts.child(), 0);
         assertThatThrownBy(() -> parts.cursors.advance(new Cursors.Advance(
                         lease,

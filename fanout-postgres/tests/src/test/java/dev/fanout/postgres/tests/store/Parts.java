@@ -28,6 +28,7 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Lease;
 import dev.fanout.spi.Outbox;
 import dev.fanout.spi.StreamPartition;
+import dev.fanout.testkit.contract.StoreRecords;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
@@ -89,7 +90,7 @@ final class Parts implements AutoCloseable {
     private static Declaration declaration(Settings settings) {
         return new Declaration(
                 List.of(StreamSpec.named("assets").entities("asset").partitions(2)),
-                List.of(new Declaration.Child("search", "assets", "PLAIN", true, "00000000000000aa")),
+                List.of(StoreRecords.child("search", "assets", "PLAIN", true, "00000000000000aa")),
                 NO_CODEC,
                 settings);
     }
@@ -131,7 +132,7 @@ final class Parts implements AutoCloseable {
                 "{\"name\": \"" + id + "\"}",
                 Map.of("trace", "t-\u00e9\"1"),
                 false,
-                List.of(new Route(0, stream(), partition)));
+                List.of(new Route(0, stream(), partition, null)));
         appends.append(
                 tx,
                 List.of(new EntityAppend(

@@ -21,6 +21,7 @@ import dev.fanout.spi.Layout;
 import dev.fanout.spi.Lease;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
+import dev.fanout.testkit.contract.StoreRecords;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Duration;
@@ -64,7 +65,7 @@ class HeldSnapshotTest {
                 PostgresStore store = PostgresStore.of(pool)) {
             Layout layout = store.open(new Declaration(
                     List.of(StreamSpec.named("assets").entities("asset")),
-                    List.of(new Declaration.Child("search", "assets", "PLAIN", true, "00000000000000aa")),
+                    List.of(StoreRecords.child("search", "assets", "PLAIN", true, "00000000000000aa")),
                     Shop.CODEC,
                     Settings.defaults()));
             hold(held);
