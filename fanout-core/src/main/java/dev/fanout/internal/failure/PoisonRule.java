@@ -11,14 +11,12 @@ import java.util.Set;
  */
 @SuppressWarnings("ImmutableEnumChecker") // Set.of is immutable
 public enum PoisonRule {
-    PROJECTION(Parameter.TRUSTS_BATCH),
-    FILTER,
-    CONSUMER(Parameter.TRUSTS_BATCH, Parameter.STORE_COUNTS, Parameter.TRANSIENT_NEEDS_NEW_SUCCESS),
+    /** Also judges filters. */
+    PROJECTION,
+    CONSUMER(Parameter.STORE_COUNTS, Parameter.TRANSIENT_NEEDS_NEW_SUCCESS),
     KAFKA(Parameter.WAITS_OUT_TRANSIENT, Parameter.NEEDS_PROBE);
 
     private enum Parameter {
-        /** A success in the same batch is weak evidence against the event. */
-        TRUSTS_BATCH,
         /** The store counts and gives up, because items move between consumers. Weak evidence only starts the count. */
         STORE_COUNTS,
         /** The target may have gone down since the last success. */
@@ -75,10 +73,10 @@ public enum PoisonRule {
         return counted + 1 >= limit || parksEarly || hasWeakEvidence(state, limit);
     }
 
+    /** A long quiet time, or a success in the same batch, is weak evidence against the event. */
     private boolean hasWeakEvidence(FailureState state, int attempts) {
         return state.has(Fact.QUIET_TOO_LONG)
-                || (has(Parameter.TRUSTS_BATCH)
-                        && state.has(Fact.ALONE_IN_BATCH)
+                || (state.has(Fact.ALONE_IN_BATCH)
                         && !state.has(Fact.TRANSIENT)
                         && state.attempts() - EXTRA_ATTEMPTS >= attempts);
     }

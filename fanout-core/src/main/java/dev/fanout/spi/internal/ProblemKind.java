@@ -46,9 +46,6 @@ public enum ProblemKind {
             [rename it back](changing-streams.md#rename-a-child). If you forgot `renamedFrom`, detach the new name and deploy it.
             The new name's events then repeat, so rebuild a read model.
             Only if you removed it, run `fanout detach CHILD`, which drops its unread events."""),
-    DUPLICATE_CHILD(Rule.RUNTIME_WARNING, """
-            A second child has received every event too. Its name comes from an environment variable, and lacks the dashes.
-            Remedy: Upgrade all nodes, run `fanout detach CHILD`, and check the target for duplicates."""),
     STORE_DOWN(Rule.VARIES, """
             Deliveries fail. The store may be down, or the handler may fail for a single event. The cause is
             the root exception; `starved:` means that a queue's handler fails for every item.

@@ -251,8 +251,8 @@ enum BrokenEngine {
     NETWORK_ERROR_NOT_RETRIED(
             "an entity that is parked for a network error waits for an operator",
             "dev.fanout.internal.cursor.EntityParking",
-            "policy.isRetriedAutomatically(failure));",
-            "false);",
+            "policy.isRetriedAutomatically(failure),",
+            "false,",
             Use.RETRY_SCHEDULES),
     ATTEMPTS_FORGOTTEN_AT_TAKEOVER(
             "a partition's new owner forgets how often an event has failed",
@@ -411,9 +411,9 @@ enum BrokenEngine {
 
     SAME_BATCH_IS_NO_EVIDENCE(
             "a poison event is not parked after only its own batch has succeeded",
-            "dev.fanout.internal.failure.PoisonRule",
-            "PROJECTION(Parameter.TRUSTS_BATCH)",
-            "PROJECTION",
+            "dev.fanout.internal.failure.RetryTracker",
+            "state.batchSucceeded.getAsBoolean()",
+            "false",
             "BOUNDED_FATE"),
 
     FAILED_BATCH_NOT_SPLIT(
