@@ -25,12 +25,13 @@ class ReleasedSchemaTest {
               from pg_class c join pg_attribute a on a.attrelid = c.oid
              where c.relnamespace = 'fanout'::regnamespace and c.relkind = 'v' and a.attnum > 0""";
 
-    /** One row per input parameter, so that a new optional parameter passes. */
+    /** One row per input parameter, so that a new optional parameter passes. Omits what only nodes before 0.12 called. */
     private static final String FUNCTION_PARAMETERS = """
             select concat_ws(' ', p.proname, a.position, p.proargnames[a.position], format_type(a.type, null),
                              case when a.position > p.pronargs - p.pronargdefaults then 'optional' end)
               from pg_proc p left join unnest(p.proargtypes) with ordinality a(type, position) on true
-             where p.pronamespace = 'fanout'::regnamespace and p.prorettype <> 'trigger'::regtype""";
+             where p.pronamespace = 'fanout'::regnamespace and p.prorettype <> 'trigger'::regtype
+               and p.proname not in ('claim_line', 'claim_each', 'document_direct_dependencies')""";
 
     private static final String CHECKSUMS =
             "select script || ' ' || checksum from fanout.flyway_schema_history where checksum is not null";
