@@ -285,9 +285,7 @@ create table fanout.node (
     PRIMARY KEY (id)
 ) with (fillfactor=50);
 CREATE TRIGGER expire_sequence_check AFTER INSERT OR DELETE OR UPDATE ON fanout.node FOR EACH ROW WHEN (current_setting('session_replication_role'::text) = 'replica'::text) EXECUTE FUNCTION fanout.reset_sequence_check();
-CREATE TRIGGER refuse_node_after_erasure BEFORE INSERT ON fanout.node FOR EACH ROW WHEN (NOT new.knows_sets) EXECUTE FUNCTION fanout.refuse_node_after_erasure();
 CREATE TRIGGER refuse_node_below_required BEFORE INSERT ON fanout.node FOR EACH ROW EXECUTE FUNCTION fanout.refuse_node_below_required();
-CREATE TRIGGER refuse_old_node BEFORE INSERT ON fanout.node FOR EACH ROW WHEN (NOT new.knows_sets) EXECUTE FUNCTION fanout.refuse_old_node();
 
 -- table lease (V1)
 -- Who owns a lane ('lane/<n>') or a child's partition ('child/<name>/<partition>'). The token only grows.

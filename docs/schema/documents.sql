@@ -108,7 +108,6 @@ create table fanout.document_page (
 create table fanout.document_missed (
     definition text not null
 );
-CREATE TRIGGER document_hand_over AFTER DELETE ON fanout.document_missed FOR EACH STATEMENT EXECUTE FUNCTION fanout.document_hand_over();
 
 -- function document_append (V23)
 -- Appends an event to a stream without waiting for any other transaction. Returns false if the stream does not exist.
@@ -696,76 +695,6 @@ begin
       from fanout.document_orphans o
     on conflict (kind, subject) do update set expires_at = excluded.expires_at;
     return false;
-end
-$function$;
-
--- function document_direct_dependencies (V28)
--- Returns the last eight characters of the names that a definition's dependencies have if their keys are ids. A name ends in a hash of
--- table, key columns and lookup, so this hashes each list of up to four of a trigger's key columns without a lookup. A name that it
--- misses costs a complete refresh.
-CREATE OR REPLACE FUNCTION fanout.document_direct_dependencies(p_definition text)
- RETURNS text[]
- LANGUAGE sql
- STABLE
- SET jit TO 'off'
-AS $function$
-    with recursive key_column (relation, name) as (
-        select '"' || replace(s.schema_name, '"', '""') || '"."' || replace(s.table_name, '"', '""') || '"', a.attname::text
-          from fanout.document_source s
-          join pg_catalog.pg_namespace n on n.nspname = s.schema_name
-          join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relname = s.table_name
-          join pg_catalog.pg_proc f on f.pronamespace = n.oid and f.proname = s.function_name
-          join pg_catalog.pg_attribute a on a.attrelid = c.oid
-         where s.definition = p_definition and strpos(f.prosrc, '."' || replace(a.attname, '"', '""') || '"::text') > 0
-    ), candidate (relation, names) as (
-        select k.relation, array[k.name] from key_column k
-        union all
-        select c.relation, c.names || k.name
-          from candidate c join key_column k on k.relation = c.relation and k.name <> all (c.names)
-         where cardinality(c.names) < 4)
-    select array(select left(encode(sha256(convert_to(c.relation || array_to_string(c.names, ', ') || 'null', 'UTF8')), 'hex'), 8)
-                   from candidate c)
-$function$;
-
--- function document_hand_over (V28)
--- Turns changes into refreshes while the resolver runs on a node from before V28, which does not read document_change. Such a node
--- deletes from document_missed every five seconds and at each barrier, under the definition's lock. Events would not do: they would
--- follow the barrier, whereas awaitApplied waits for the refreshes that exist when the barrier has passed.
-CREATE OR REPLACE FUNCTION fanout.document_hand_over()
- RETURNS trigger
- LANGUAGE plpgsql
-AS $function$
-declare
-    v_definition text;
-    v_direct     text[];
-    v_more       boolean;
-begin
-    for v_definition in
-        select d.name from fanout.document_definition d
-         where exists (select from fanout.lease l join fanout.node n on n.id = l.node
-                        where l.resource ^@ ('child/' || d.name || '.resolver/') and n.schema_version < 28)
-           for update of d skip locked
-    loop
-        continue when (fanout.document_unresolved(v_definition, 1)).changes = 0;
-        v_direct := fanout.document_direct_dependencies(v_definition);
-        loop
-            with taken as (
-                select t.*, t.dependency not in ('all', 'unreadable') as has_keys
-                  from fanout.document_take_changes(v_definition, 2147483647) t
-            ), stored as (
-                insert into fanout.document_job (definition, reason, keys, lookup, confirmed, requested_at)
-                select v_definition, case t.dependency when 'unreadable' then 'missed' else 'change' end,
-                       case when t.has_keys then pg_catalog.array_remove(pg_catalog.array_agg(distinct u.key), null) end,
-                       case when t.has_keys and pg_catalog.right(t.dependency, 8) <> all (v_direct) then t.dependency end,
-                       t.dependency <> 'unreadable', least(min(t.written_at), pg_catalog.clock_timestamp())
-                  from taken t
-                  left join lateral pg_catalog.unnest(t.keys) u (key) on true
-                 group by t.dependency, t.has_keys)
-            select bool_or(t.more) into v_more from taken t;
-            exit when v_more is not true;
-        end loop;
-    end loop;
-    return null;
 end
 $function$;
 

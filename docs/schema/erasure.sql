@@ -393,19 +393,3 @@ create table fanout.queue_receipt_gap (
     PRIMARY KEY (queue),
     FOREIGN KEY (queue) REFERENCES fanout.queue(no) ON DELETE CASCADE
 );
-
--- function refuse_node_after_erasure (V18)
--- An old node that was suspended and evicted during an erasure would join again, and drop the tombstones.
-CREATE OR REPLACE FUNCTION fanout.refuse_node_after_erasure()
- RETURNS trigger
- LANGUAGE plpgsql
-AS $function$
-begin
-    perform pg_catalog.pg_advisory_xact_lock(tg_relid::integer, 1);
-    if exists (select from fanout.erasure r where r.nodes_checked) then
-        raise exception using errcode = 'object_not_in_prerequisite_state', message = pg_catalog.format(
-            'node %s cannot join: entities were erased, which its release does not support; upgrade fanout in that process', new.name);
-    end if;
-    return new;
-end
-$function$;

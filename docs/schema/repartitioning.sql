@@ -88,24 +88,3 @@ AS $function$
         else p_partition
     end
 $function$;
-
--- function refuse_old_node (V14)
--- A node of an earlier release cannot start on this schema, but one that was suspended and evicted would join again. The advisory lock is
--- the one in lock-joining.sql: either the repartition sees the node, or the node sees the repartition.
-CREATE OR REPLACE FUNCTION fanout.refuse_old_node()
- RETURNS trigger
- LANGUAGE plpgsql
-AS $function$
-declare
-    v_stream text;
-begin
-    perform pg_catalog.pg_advisory_xact_lock(tg_relid::integer, 0);
-    select s.name into v_stream from fanout.stream s where s.sealed_sets <> '{}' limit 1;
-    if found then
-        raise exception using errcode = 'object_not_in_prerequisite_state', message = pg_catalog.format(
-            'node %s cannot join: stream %s was repartitioned, which its release does not support; upgrade fanout in that process',
-            new.name, v_stream);
-    end if;
-    return new;
-end
-$function$;

@@ -111,10 +111,6 @@ public interface Children<T> {
         APPLIED,
         /** This version is neither being retried, nor the one whose failure has parked the entity. */
         NOT_FAILING,
-        /** The child is being rebuilt, and one of its processes runs a release before 0.9. */
-        REBUILDING,
-        /** The process that owns the entity's partition runs an earlier release. */
-        EARLIER_RELEASE,
         /** No owner has answered in time: the child is paused, no process runs it, or a call has not returned. */
         NO_ANSWER
     }

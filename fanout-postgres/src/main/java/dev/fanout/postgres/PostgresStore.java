@@ -22,7 +22,6 @@ import dev.fanout.postgres.internal.cursor.PostgresEventDiscards;
 import dev.fanout.postgres.internal.cursor.PostgresParked;
 import dev.fanout.postgres.internal.erasure.PostgresErasures;
 import dev.fanout.postgres.internal.jdbc.DirectConnections;
-import dev.fanout.postgres.internal.jdbc.RequiredVersion;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.log.PostgresLog;
@@ -186,7 +185,6 @@ public final class PostgresStore implements Store<Connection> {
     private final PostgresLeases leases;
     private final PostgresWakes wakes;
     private final Extensions extensions;
-    private final RequiredVersion requiredVersion;
     private final AtomicBoolean taken = new AtomicBoolean();
     private final @Nullable DeliveryInterceptor interceptor;
     private volatile List<String> transactionalProjections = List.of();
@@ -216,7 +214,6 @@ public final class PostgresStore implements Store<Connection> {
         this.history = new PostgresHistoryAndRebuilds(storeContext);
         this.leases = new PostgresLeases(storeContext);
         this.wakes = new PostgresWakes(storeContext, platform::construct);
-        this.requiredVersion = storeContext.requiredVersion();
         this.extensions = storeContext.extensions();
         extensions.register(AuditRecords.class, new PostgresAuditRecords(storeContext, platform));
         extensions.register(BoundedUnparking.class, new PostgresFilterBlockedEntities(storeContext));
@@ -506,7 +503,6 @@ public final class PostgresStore implements Store<Connection> {
         if (tenantNotifications.hasPending()) {
             runWithStopTimeout(tenantNotifications::flush, "fanout-last-notifications");
         }
-        requiredVersion.close();
         leases.close();
         claims.close();
         if (ownPool != null) {

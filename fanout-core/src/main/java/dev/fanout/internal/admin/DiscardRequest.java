@@ -4,7 +4,6 @@ package dev.fanout.internal.admin;
 import dev.fanout.ChildSpec;
 import dev.fanout.Children.DiscardResult;
 import dev.fanout.EntityRef;
-import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.spi.Layout;
 import dev.fanout.spi.Layout.Attachment;
@@ -36,10 +35,7 @@ record DiscardRequest(Store<?> store, Attachment attachment, EntityRef entity, l
             return DiscardResult.NO_ANSWER;
         }
         int partition = layout.stream(attachment.stream()).orElseThrow().partition(entity, layout.reading(attachment));
-        String resource = Resource.PartitionResource.name(attachment.child(), partition);
-        if (!discards.request(attachment, partition, resource, entity, version)) {
-            return layout.filling(attachment).isPresent() ? DiscardResult.REBUILDING : DiscardResult.EARLIER_RELEASE;
-        }
+        discards.request(attachment, partition, entity, version);
         // The request must outlive the owner, or the next one would hang in the same call.
         return FailureFacts.hung(store, attachment, entity, version) ? DiscardResult.PENDING : await(discards, timeout);
     }

@@ -106,9 +106,8 @@ public final class BackfillStarter<T> implements Worker {
                 .flatMap(no -> layout.stream(no).stream())
                 .forEach(stream -> causes.putIfAbsent(
                         stream.name(),
-                        "stream '" + stream.name() + "' gets the events that it includes only once the nodes of earlier"
-                                + " releases have left and its rebuilds have ended. Its children without fromHistory()"
-                                + " then need a rebuild"));
+                        "stream '" + stream.name() + "' gets the events that it includes only once its rebuilds"
+                                + " have ended. Its children without fromHistory() then need a rebuild"));
         report(causes);
         if (gains.step(layout)) {
             return NextStep.after(BETWEEN_BATCHES);

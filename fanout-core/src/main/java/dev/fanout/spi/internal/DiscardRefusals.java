@@ -19,12 +19,6 @@ public final class DiscardRefusals {
             case NOT_FAILING ->
                 "Version " + version + " is not being retried in " + child + ", and has not parked the entity."
                         + " Look up the entity, and name the version that fails.";
-            case REBUILDING ->
-                child + " is being rebuilt, and one of its nodes has a release of fanout before 0.9."
-                        + " Upgrade that node, or try again when the rebuild has ended.";
-            case EARLIER_RELEASE ->
-                "The node that runs " + child + " has a release of fanout before 0.8. Upgrade it, or wait until the"
-                        + " entity is parked and discard all of its parked events.";
             case NO_ANSWER ->
                 "No node has answered for " + child + " in time. Resume it if it is paused, start a node that runs it,"
                         + " or wait for its running call to end. Then try again.";

@@ -16,14 +16,8 @@ public interface EventDiscards {
     /** A request for the owner of a partition. */
     record Discard(long entityNo, EntityRef entity, long version, int partition, boolean accepted) {}
 
-    /**
-     * Stores a request unless it exists or the entity is unknown, and notifies the nodes.
-     *
-     * @param resource the lease of the partition
-     * @return false, with nothing stored, if the lease's owner runs a release that would not answer. In a rebuild,
-     *     that applies to every node of the child, because any of them may switch generations.
-     */
-    boolean request(Attachment attachment, int partition, String resource, EntityRef entity, long version);
+    /** Stores a request unless it exists or the entity is unknown, and notifies the nodes. */
+    void request(Attachment attachment, int partition, EntityRef entity, long version);
 
     /** Returns the open and the accepted requests of the attachment's epoch, by entity number and version. */
     List<Discard> discards(Attachment attachment);

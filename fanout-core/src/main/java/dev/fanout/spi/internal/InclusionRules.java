@@ -89,7 +89,7 @@ public record InclusionRules(Layout layout, Map<Integer, List<Integer>> sources)
     public static StartRefusedException notYet(String child) {
         return new StartRefusedException(
                 "child '" + child + "' cannot replay the history yet: its stream includes others"
-                        + " only once the nodes of earlier releases have left and its rebuilds have ended, and the child must"
+                        + " only once its rebuilds have ended, and the child must"
                         + " first pass the events from before that. If it is stuck on one of them, declare its"
                         + " projection under a new child name (without renamedFrom), with fromHistory and a new, empty store."
                         + " That child gets the whole history as replays. Then detach '" + child + "'");

@@ -30,7 +30,7 @@ public interface Inclusions {
     Map<Integer, List<Integer>> sources();
 
     /**
-     * Puts the sources into effect that had to wait, for the nodes of earlier releases or for a rebuild. Children that have
+     * Puts the sources into effect that had to wait for a rebuild. Children that have
      * missed events meanwhile are marked as needing a rebuild.
      *
      * @param checked the children to leave unmarked, because the caller checks their {@link Gains}

@@ -156,8 +156,7 @@ public enum ProblemKind {
     BACKFILL_WAITING(Rule.RUNTIME_WARNING, """
             A `fromHistory()` child receives nothing yet, or a stream does not yet get the events that it
             [includes](../recipes/add-a-read-model.md#during-the-deploy).
-            Remedy: Finish the [upgrade of fanout](upgrading.md#while-earlier-releases-run) on every node.
-            Let running rebuilds end."""),
+            Remedy: Finish the rollout, and let running rebuilds end."""),
     REBUILD_FAILING(Rule.VARIES, """
             A rebuild fails and retries. It is an error if the reset or backfill is stuck.
             Remedy: Fix the cause, give up the event that it names, or run `fanout rebuild --cancel CHILD`. A
@@ -399,20 +398,9 @@ public enum ProblemKind {
             Another process narrowed a declared instance's filter for a while.
             Remedy: Check for missed events. Upgrade all processes, and do not `register` a declared instance. Then
             run `fanout resolve`."""),
-    ROLLBACK_LIMITED(Rule.RUNTIME_WARNING, """
-            Older releases can no longer start, because a feature raised the [required version](upgrading.md) in
-            the last day.
-            Remedy: Do not roll back below it, and upgrade older processes that still append."""),
-    ROLLBACK_UNSAFE(Rule.RUNTIME_WARNING, """
-            Timers are pending while a node of a release that cannot fire them is registered.
-            Remedy: Upgrade or stop that node."""),
     HISTORY_NOT_PRUNED(Rule.RUNTIME_WARNING, """
-            The history grows, because the node with the retention lease has a release without history policies,
-            or because expired entities wait for an index.
-            Remedy: Upgrade or stop that node, or create the index that the problem names."""),
-    RATE_LIMIT_IGNORED(Rule.RUNTIME_WARNING, """
-            The child can exceed its limit, because a node of a release without rate limits declares it.
-            Remedy: Upgrade or stop that node.""");
+            The history grows, because expired entities wait for an index.
+            Remedy: Create the index that the problem names.""");
 
     /** The cause of {@link #UNOWNED} for a child that may be obsolete. */
     public static final String UNDECLARED = "no running node declares this child";

@@ -46,8 +46,8 @@ class ProblemCatalogueTest {
                 audit_findings audit_failing audit_stopped audit_overdue audit_repair_refused audit_incomplete
                 document_trigger document_definition document_failed document_deletions document_refresh
                 document_drift document_orphaned document_backlog kafka_partitions_added kafka_key_changed
-                kafka_key_shared filter_rollout items_unhandled instance_filter_narrowed rollback_limited
-                rollback_unsafe history_not_pruned rate_limit_ignored handler_failing name_conflict""";
+                kafka_key_shared filter_rollout items_unhandled instance_filter_narrowed
+                history_not_pruned handler_failing name_conflict""";
 
         assertThat(List.of(ProblemKind.values()))
                 .filteredOn(kind -> !ProblemKind.isAdvice(kind.problem(true, "", "", "")))

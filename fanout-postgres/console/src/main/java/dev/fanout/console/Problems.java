@@ -146,8 +146,7 @@ final class Problems {
                     "paused",
                     "stuck",
                     "late",
-                    "throttled",
-                    "rate_limit_ignored" -> new Link("Open child", exchange.childUrl(subject));
+                    "throttled" -> new Link("Open child", exchange.childUrl(subject));
             default -> new Link("", "");
         };
     }

@@ -295,8 +295,8 @@ class ParkedPagesTest {
     @Test
     void the_nodes_page_shows_live_and_dead_nodes_with_their_versions_and_work() {
         // The test inserts the row that a crashed node of an earlier release leaves.
-        database.execute("insert into fanout.node (name, lease_length, children, knows_sets)"
-                + " values ('old <b>', '3 seconds', '{}', true)");
+        database.execute("insert into fanout.node (name, lease_length, children, schema_version)"
+                + " values ('old <b>', '3 seconds', '{}', 53)");
         try {
             assertThat(browser.page("/nodes")).contains("Checking", "different releases");
             eventually(() -> Pattern.compile(

@@ -177,22 +177,6 @@ class ChangeTableTest {
     }
 
     @Test
-    void a_node_of_an_earlier_release_gets_changes_as_refreshes() {
-        Shop.create(database, 5);
-        new Node(database.pool(6), Shop.documents()).settled().close();
-        database.execute("update product set name = 'x' where id = 1; update brand set name = 'x' where id = 2;"
-                + " update review set stars = 9 where id = 3; delete from fanout.document_missed");
-        assertThat(database.number("select count(*) from fanout.document_job")).isZero();
-
-        database.execute("""
-                insert into fanout.node (name, lease_length, children, knows_sets, schema_version) values ('old', '10s', '{}', true, 27);
-                update fanout.lease set node = (select max(id) from fanout.node) where resource = 'child/product.resolver/0';
-                delete from fanout.document_missed""");
-        assertThat(database.column("select concat(left(lookup, 5), keys) from fanout.document_job"))
-                .containsExactlyInAnyOrder("{1}", "brand{2}", "{3}");
-    }
-
-    @Test
     void a_batch_that_fails_keeps_its_changes_and_shows_its_cause() {
         Shop.create(database, 5);
         try (Node node = new Node(database.pool(6), Shop.documents())) {

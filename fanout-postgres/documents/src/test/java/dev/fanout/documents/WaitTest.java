@@ -138,23 +138,6 @@ class WaitTest {
     }
 
     @Test
-    void a_wait_does_not_succeed_while_an_earlier_release_keeps_an_inclusion_from_taking_effect() {
-        try (Node old = new Node(database.pool(6), Shop.documents())) {
-            old.applied();
-            database.execute("update fanout.node set schema_version = 45");
-            try (Node node = new Node(
-                    database.pool(6),
-                    Shop.documents(),
-                    b -> b.stream(
-                                    "both",
-                                    stream -> stream.including(Shop.documents().name()))
-                            .child("tail", child -> child.of("both").projection(event -> Outcome.applied())))) {
-                assertThat(node.documents.awaitApplied("tail", Node.PATIENCE)).isEqualTo(Applied.PARKED);
-            }
-        }
-    }
-
-    @Test
     void a_wait_does_not_succeed_until_what_the_triggers_missed_is_repaired() {
         try (Node node = new Node(database.pool(6), Shop.documents())) {
             assertThat(node.documents.awaitApplied("store", 30, Node.PATIENCE)).isEqualTo(Applied.APPLIED);

@@ -42,8 +42,8 @@ record MemoryEventDiscards(MemoryDatabase database, NodeConnection nodeConnectio
     }
 
     @Override
-    public boolean request(Attachment attachment, int partition, String resource, EntityRef entity, long version) {
-        return nodeConnection.write(() -> {
+    public void request(Attachment attachment, int partition, EntityRef entity, long version) {
+        nodeConnection.write(() -> {
             database.entities
                     .row(entity)
                     .map(row -> new Discard(row.no(), entity, version, partition, false))

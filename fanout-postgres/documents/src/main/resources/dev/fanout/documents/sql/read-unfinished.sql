@@ -1,6 +1,6 @@
 -- Returns the database's time, and when the oldest refresh that can proceed and the oldest that needs an operator were requested, all
 -- in microseconds. Leaves out the retries of failing documents, and a refresh that waits for the end of a deploy while several
--- versions of the definition are alive. A node of an earlier release records no declaration, and counts as another version.
+-- versions of the definition are alive.
 -- A killed node keeps its row and its leases for a while, so a node counts only if it owns a child's partition and has sent a
 -- heartbeat during the caller's wait. The last column has the first heartbeat count that the caller has seen of each node.
 -- :heartbeats is the last column of the previous call, or {}. :settled_seconds is how long that refresh waits.
@@ -20,4 +20,4 @@ select (extract(epoch from clock_timestamp()) * 1000000)::bigint,
                            and d.changed_at > clock_timestamp() - make_interval(secs => :settled_seconds)
                            and exists (select from ${schema}.lease l where l.node = n.id and l.resource ^@ 'child/')
                            and n.heartbeat > (select (heartbeats ->> n.id::text)::bigint from seen)
-                           and (n.schema_version < 31 or d.nodes ->> n.id::text <> :declaration)))
+                           and d.nodes ->> n.id::text <> :declaration))

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.append;
 
-import dev.fanout.AppendRefusedException;
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import dev.fanout.Status;
@@ -47,7 +46,6 @@ public final class PostgresTimers implements Timers<Connection> {
         String what = "scheduling a timer for " + timer.entity();
         List<NewEvent> events = timer.append().events();
         try (NamedStatement call = prepareInApplication(tx, "append/schedule-timer")) {
-            storeContext.requiredVersion().timerScheduled(tx);
             call.set("due_at", timer.dueAt().toString())
                     .set("tenant", timer.key().tenant())
                     .set("key", timer.key().name())
@@ -63,11 +61,7 @@ public final class PostgresTimers implements Timers<Connection> {
                     .setTexts("payloads", events, NewEvent::payload)
                     .setTexts("headers", events, event -> HeaderJson.encode(event.headers()))
                     .set("seen_version", seenVersion);
-            return call.results().all(row -> micros(row.getLong(1))).stream()
-                    .findFirst()
-                    .orElseThrow(() -> new AppendRefusedException(what + ": the entity has no events yet, and a running"
-                            + " node of an earlier release could not erase its timer: append to the entity first, or"
-                            + " finish the upgrade"));
+            return call.results().all(row -> micros(row.getLong(1))).get(0);
         } catch (SQLException e) {
             throw appends.failure(tx, what, e);
         }

@@ -25,7 +25,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Collectors;
 
 /**
  * Stores nodes and leases. Leases are rows and not session locks, because a holder cannot detect the loss of a session
@@ -56,7 +55,6 @@ public final class PostgresLeases implements Leases, NodeVersions, SharedPolls, 
     private final Map<Integer, Long> idleAt = new ConcurrentHashMap<>();
 
     private volatile boolean joined;
-    private volatile Set<Long> surveyedNodes = Set.of();
 
     public PostgresLeases(StoreContext storeContext) {
         this.storeContext = storeContext;
@@ -115,9 +113,6 @@ public final class PostgresLeases implements Leases, NodeVersions, SharedPolls, 
             survey = survey(new int[0]);
         }
         storeContext.rememberStreams(survey.layout());
-        if (joined) {
-            checkRequiredVersion(survey);
-        }
         return survey;
     }
 
@@ -151,15 +146,6 @@ public final class PostgresLeases implements Leases, NodeVersions, SharedPolls, 
         return at == null
                 ? Duration.ZERO
                 : storeContext.settings().pollInterval().minusNanos(System.nanoTime() - at);
-    }
-
-    /** A node that has left may have been the last one of an earlier release. */
-    private void checkRequiredVersion(Survey survey) {
-        Set<Long> nodes = survey.nodes().stream().map(node -> node.no()).collect(Collectors.toSet());
-        if (!nodes.equals(surveyedNodes) || storeContext.requiredVersion().hasFailed()) {
-            surveyedNodes = nodes;
-            storeContext.requiredVersion().raise();
-        }
     }
 
     @Override

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cluster;
 
-import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.Statements;
@@ -14,7 +13,6 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.List;
 import java.util.Set;
 
 /**
@@ -53,7 +51,6 @@ public final class PostgresRepartitioning implements Repartitioning {
             }
             layout.checkMayRepartition(stream, partitions);
             InclusionRules.checkMayRepartition(layout, stream);
-            checkNodes(connection, name);
             try (NamedStatement call = statements.prepare(
                     connection, "cluster/add-partition-set", "topology/raise-lanes", "topology/notify-released")) {
                 call.add(stream.no())
@@ -76,18 +73,6 @@ public final class PostgresRepartitioning implements Repartitioning {
             }
         }
         return survey.survey().layout();
-    }
-
-    private void checkNodes(Connection connection, String stream) throws SQLException {
-        String sql = statements.chain("cluster/lock-joining", "cluster/list-old-nodes");
-        try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            List<String> old = MultiResults.of(statement).skip(1).all(row -> row.getString(1));
-            if (!old.isEmpty()) {
-                throw new IllegalStateException("stream '" + stream + "' cannot be repartitioned while nodes " + old
-                        + " run an earlier release: upgrade or stop them. If they have crashed, a running node"
-                        + " removes them after one lease length");
-            }
-        }
     }
 
     @Override

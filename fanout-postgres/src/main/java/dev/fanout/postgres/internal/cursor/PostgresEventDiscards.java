@@ -15,19 +15,18 @@ import java.util.Optional;
 public record PostgresEventDiscards(StoreContext context) implements EventDiscards {
 
     @Override
-    public boolean request(Attachment attachment, int partition, String resource, EntityRef entity, long version) {
-        return context.connectionRunner().autocommit("requesting the discard of an event", connection -> {
+    public void request(Attachment attachment, int partition, EntityRef entity, long version) {
+        context.connectionRunner().autocommit("requesting the discard of an event", connection -> {
             try (NamedStatement call = context.prepare(connection, "cursor/request-discard")) {
                 call.set("attachment", attachment.no())
                         .set("epoch", attachment.epoch())
                         .set("partition", partition)
-                        .set("resource", resource)
                         .set("tenant", entity.tenant())
                         .set("type", entity.type())
                         .set("id", entity.id())
                         .set("version", version)
                         .set("channel", context.channelNames(connection).requests());
-                return call.results().any();
+                return call.execute();
             }
         });
     }

@@ -22,8 +22,7 @@ final class ProblemChecks {
             ProblemKind.THROTTLED,
             ProblemKind.REBUILDING,
             ProblemKind.LATE,
-            ProblemKind.RELAY_LATE,
-            ProblemKind.ROLLBACK_LIMITED);
+            ProblemKind.RELAY_LATE);
 
     private final Database database;
     private final Supplier<List<Problem>> source;

@@ -38,7 +38,6 @@ public final class StoreContext {
     private final CopyGuard copyGuard;
     private final DatabaseGuard databaseGuard;
     private final SelfDeadlockGuard selfDeadlockGuard;
-    private final RequiredVersion requiredVersion;
     private volatile @Nullable Declaration declaration;
     private volatile @Nullable ChannelNames channelNames;
     private volatile List<AppendWake> appendWakes = List.of();
@@ -70,7 +69,6 @@ public final class StoreContext {
         this.selfDeadlockGuard = new SelfDeadlockGuard(statements, databaseGuard);
         extensions.register(ThreadTransaction.LockCheck.class, selfDeadlockGuard);
         extensions.register(ThreadTransaction.Independent.class, new OverflowTransactions(this, pool));
-        this.requiredVersion = new RequiredVersion(this, pool, connectionRunner);
     }
 
     public SchemaName schema() {
@@ -118,10 +116,6 @@ public final class StoreContext {
 
     public SelfDeadlockGuard selfDeadlockGuard() {
         return selfDeadlockGuard;
-    }
-
-    public RequiredVersion requiredVersion() {
-        return requiredVersion;
     }
 
     public DirectConnections direct() {

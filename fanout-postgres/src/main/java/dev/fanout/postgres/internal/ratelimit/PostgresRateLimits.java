@@ -82,7 +82,6 @@ public final class PostgresRateLimits implements RateLimitRecords {
                 return call.execute();
             }
         });
-        storeContext.requiredVersion().raise();
     }
 
     @Override

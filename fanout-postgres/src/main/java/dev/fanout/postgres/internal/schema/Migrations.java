@@ -34,14 +34,14 @@ import org.slf4j.LoggerFactory;
  * about 500 classes and parse each migration.
  *
  * <p>A release starts if it knows every migration whose history row has a version. Later rows are written without one, and
- * the SQL function {@code require_version} fills it in.
+ * a migration that ends the support for a release fills it in.
  */
 final class Migrations {
 
     static final String HISTORY = "flyway_schema_history";
 
-    /** The last migration that is recorded with its version. The release that ends there refuses any further version. */
-    static final int ALWAYS_REQUIRED = 15;
+    /** The last migration that is recorded with its version, which is the last one of the oldest release that may start. */
+    static final int ALWAYS_REQUIRED = 53;
 
     /** A migration may rewrite tables, or wait for another process that does. */
     private static final Duration NETWORK_TIMEOUT = Duration.ofMinutes(10);

@@ -84,11 +84,11 @@ public record InclusionStatements(Statements statements) {
         }
     }
 
-    /** Puts sources into effect, unless a rebuild reads their stream or a relay may run an earlier release. Returns whether it did. */
+    /** Puts sources into effect, unless a rebuild reads their stream. Returns whether it did. */
     public boolean activate(Connection connection, Layout layout, List<Pending> pending, Set<String> checked)
             throws SQLException {
         List<Pending> ready = pending.stream().filter(one -> !one.rebuilding()).toList();
-        if (ready.isEmpty() || !requireVersion(connection)) {
+        if (ready.isEmpty()) {
             return false;
         }
         for (Layout.Attachment child : layout.attachments()) {
@@ -113,14 +113,6 @@ public record InclusionStatements(Statements statements) {
             call.execute();
         }
         return true;
-    }
-
-    private boolean requireVersion(Connection connection) throws SQLException {
-        try (NamedStatement call =
-                statements.prepare(connection, "jdbc/require-version", "jdbc/drop-needless-rollback-warning")) {
-            call.add(false);
-            return call.results().all(row -> row.getBoolean(1)).contains(true);
-        }
     }
 
     /** Logs that a newly attached {@code fromBeginning()} child lacks the events from before its stream's inclusions. */

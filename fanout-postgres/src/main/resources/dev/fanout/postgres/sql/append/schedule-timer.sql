@@ -1,7 +1,6 @@
 -- Stores a timer in the caller's transaction, and replaces the one with the same key. Sends no notification.
--- Returns the microseconds until it is due. Returns no row and writes nothing if the entity has no events while a node of a release
---   without timers is registered: that node's erasure would not find the timer.
--- Reads: entity by its unique key; node (small) · Writes: timer by primary key · Locks: the timer, until the transaction ends
+-- Returns the microseconds until it is due.
+-- Reads: entity by its unique key · Writes: timer by primary key · Locks: the timer, until the transaction ends
 insert into ${schema}.timer as t (due_at, fire_at, entity_version, size, deletes, history_only, tenant, key, entity_type, entity_id,
                                   idempotency_key, streams, event_ids, event_types, payloads, headers)
 select g.due_at, greatest(g.due_at, pg_catalog.clock_timestamp()), coalesce(e.version, 0), g.size, g.deletes, g.history_only, g.tenant,
@@ -13,7 +12,6 @@ select g.due_at, greatest(g.due_at, pg_catalog.clock_timestamp()), coalesce(e.ve
           streams, event_ids, event_types, payloads, headers)
   left join lateral (select least(k.version, :seen_version::bigint) as version from ${schema}.entity k
                       where k.tenant = g.tenant and k.type = g.entity_type and k.id = g.entity_id limit 1) e on true
- where e.version is not null or not exists (select from ${schema}.node n where n.schema_version < 26)
     on conflict (tenant, key) do update
    set due_at = excluded.due_at, fire_at = excluded.fire_at, entity_version = excluded.entity_version, size = excluded.size,
        attempts = 0, cause = null, deletes = excluded.deletes, history_only = excluded.history_only,

@@ -1,24 +1,13 @@
--- Reads up to 1,000 reported problems that have not expired, errors first. Adds a warning while the history policies are not applied,
--- because the owner of the retention lease is of a release without them and cannot report that itself.
--- Likewise adds one while a node of a release without rate limits declares a limited child,
--- and one while timers are pending and a node of a release without them keeps the required version down.
--- Adds one for each index that the deletion of expired entities waits for.
+-- Reads up to 1,000 reported problems that have not expired, errors first.
+-- Adds a warning for each index that the deletion of expired entities waits for.
 -- Adds an error for emptied tables. Without an incarnation, a node recovers or reports the problem itself.
 -- Parameters: none
--- Reads: problem, attachment, node, stream, rate_limit (small); lease by primary key; timer, one row; emptied-tables.sql · Locks: nothing
+-- Reads: problem, attachment (small); expired_entity, one row; emptied-tables.sql · Locks: nothing
 select p.kind, p.subject, p.severity, p.cause, p.remedy
   from ${schema}.problem p
  where p.expires_at > pg_catalog.clock_timestamp()
    and not (p.kind = 'late_start'
             and exists (select from ${schema}.attachment a where a.child = p.subject and a.start_accepted_at > a.attached_at))
-union all
-select 'history_not_pruned', 'retention', 'WARNING',
-       'node ' || n.name || ' owns the retention lease, and its release does not apply history policies',
-       'Upgrade or stop that node.'
-  from ${schema}.lease l
-  join ${schema}.node n on n.id = l.node
- where l.resource = 'retention' and n.schema_version < 22
-   and exists (select from ${schema}.stream s where s.history <> 'all')
 union all
 select 'history_not_pruned', u.name, 'WARNING',
        'the entities of expired events without an id are not deleted, because table ' || u.name || ' was too large to index in the upgrade',
@@ -27,21 +16,6 @@ select 'history_not_pruned', u.name, 'WARNING',
   from (${include:unindexed-references} offset 0) u
  -- The reference to u keeps this from reading dead rows while all indexes exist.
  where exists (select from ${schema}.expired_entity where u.name is not null offset 0)
-union all
-select 'rate_limit_ignored', l.child, 'WARNING',
-       'node ' || min(n.name) || ' declares the child, and its release does not apply rate limits',
-       'Upgrade or stop that node.'
-  from ${schema}.node n
-  join (select distinct r.child from ${schema}.rate_limit r) l on l.child = any (n.children)
- where n.schema_version < 25
- group by l.child
-union all
-select 'rollback_unsafe', 'timers', 'WARNING',
-       'timers are pending, and the release of node ' || min(n.name) || ' does not fire them',
-       'Upgrade or stop that node. Cancel the timers before you roll back to its release.'
-  from ${schema}.node n
- where n.schema_version < 26
-having count(*) > 0 and exists (select from ${schema}.timers)
 union all
 select 'tables_emptied', '${name}', 'ERROR',
        'schema ${name} has lost the rows of ' || string_agg(e.name, ', ' order by e.name) || ', but other tables still hold data',

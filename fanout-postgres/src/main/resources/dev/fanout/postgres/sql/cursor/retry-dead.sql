@@ -1,5 +1,5 @@
 -- Requeues a queue's dead items that are due under a retry schedule, as queue/requeue-dead.sql does.
--- claim_line does not set retryable_attempt, so an item that died of expired leases is recognized by the cause that it writes.
+-- Releases before V39 did not set retryable_attempt, so an item that died of expired leases is recognized by the cause that it writes.
 -- Parameters: 1 intervals in microseconds (bigint[]) · 2 queue name · 3 limit
 -- Returns the number of items.
 -- Reads: queue_held by queue_held_dead, queue_instance, queue · Writes: queue_held · Locks: the due rows, skipping locked ones

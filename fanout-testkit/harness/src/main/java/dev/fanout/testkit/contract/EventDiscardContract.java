@@ -30,14 +30,14 @@ abstract class EventDiscardContract<T> extends StoreFixture<T> {
         child = child("table");
         lease = take("child/table/1");
         appended(AppendBuilder.to(ENTITY).event(route(assets(1))));
-        assertThat(discards.request(child, 1, lease.resource(), ENTITY, 1)).isTrue();
+        discards.request(child, 1, ENTITY, 1);
         open = discards.discards(child).get(0);
     }
 
     @Test
     void a_request_is_stored_once_and_only_for_a_known_entity_and_its_epoch() {
-        discards.request(child, 1, lease.resource(), ENTITY, 1);
-        discards.request(child, 1, lease.resource(), EntityRef.of("asset", "unknown"), 1);
+        discards.request(child, 1, ENTITY, 1);
+        discards.request(child, 1, EntityRef.of("asset", "unknown"), 1);
 
         assertThat(discards.discards(child)).containsExactly(new Discard(open.entityNo(), ENTITY, 1, 1, false));
         assertThat(discards.discards(ofAnotherEpoch(child))).isEmpty();
@@ -48,7 +48,7 @@ abstract class EventDiscardContract<T> extends StoreFixture<T> {
     void an_accepted_request_stays() {
         assertThat(discards.accept(lease, child, open)).isTrue();
         assertThat(discards.remove(child, open)).isFalse();
-        discards.request(child, 1, lease.resource(), ENTITY, 1);
+        discards.request(child, 1, ENTITY, 1);
 
         assertThat(discards.discards(child)).singleElement().matches(Discard::accepted);
         assertThat(store.leases().survey().asked()).isEmpty();

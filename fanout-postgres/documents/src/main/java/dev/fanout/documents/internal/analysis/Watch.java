@@ -27,7 +27,7 @@ public record Watch(
         return lookup == null && !refreshesAll();
     }
 
-    /** Returns the name of the {@link Dependency}. Installed triggers and {@code document_direct_dependencies} rely on it. */
+    /** Returns the name of the {@link Dependency}. Installed triggers rely on it. */
     public String name() {
         return Keys.name(table.name(), table.qualified() + CatalogReader.names(key) + lookup);
     }

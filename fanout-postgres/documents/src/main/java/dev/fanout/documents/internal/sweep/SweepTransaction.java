@@ -60,8 +60,7 @@ record SweepTransaction(
                         "begin-step",
                         row -> new Position(row.getBoolean(1), row.getLong(2), row.getBoolean(3), row.getString(4)),
                         name(),
-                        plan.fingerprint(),
-                        definition().resolvingChildren())
+                        plan.fingerprint())
                 .stream()
                 .findFirst();
     }

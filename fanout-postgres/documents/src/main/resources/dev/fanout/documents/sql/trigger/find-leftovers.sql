@@ -4,7 +4,7 @@
 -- Locks: none
 with p (name, declaration) as (select :definition::text, :declaration::text),
 nodes as (
-    select n.name, n.joined_at, n.schema_version >= 31 and d.nodes ->> n.id::text = p.declaration as same_version
+    select n.name, n.joined_at, d.nodes ->> n.id::text = p.declaration as same_version
       from p
       join ${schema}.document_definition d on d.name = p.name
       join ${schema}.node n on p.name || '.resolver' = any (n.children)

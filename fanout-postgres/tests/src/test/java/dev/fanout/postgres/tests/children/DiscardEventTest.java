@@ -123,17 +123,6 @@ class DiscardEventTest {
     }
 
     @Test
-    void an_owner_of_an_earlier_release_is_not_asked() {
-        try (Yard yard = Yard.with(database, 1, Engines.BRISK, child -> child.projection(this::handle))) {
-            failFirst(yard);
-            database.execute("update fanout.node set schema_version = 40");
-
-            assertThat(discard(yard, 1)).isEqualTo(DiscardResult.EARLIER_RELEASE);
-            assertThat(requests()).isZero();
-        }
-    }
-
-    @Test
     void a_request_that_gets_no_answer_is_withdrawn() throws InterruptedException {
         CountDownLatch calling = new CountDownLatch(1);
         CountDownLatch end = new CountDownLatch(1);

@@ -134,21 +134,6 @@ class RateLimitStoreTest {
     }
 
     @Test
-    void a_node_of_an_earlier_release_is_reported() {
-        Fanout<Connection> node = start(child -> child.projection(event -> count()));
-        database.execute(
-                "insert into fanout.node (name, lease_length, children, knows_sets) values ('old', '1 hour', '{partner}', true)");
-        assertThat(node.status().problems()).isEmpty();
-
-        node.rateLimits().set(CHILD, HOURLY);
-
-        assertThat(node.status().problems()).singleElement().satisfies(problem -> {
-            assertThat(problem.kind()).isEqualTo("rate_limit_ignored");
-            assertThat(problem.cause()).contains("node old");
-        });
-    }
-
-    @Test
     void reservations_follow_each_other_whatever_the_clock_and_the_earlier_rate() {
         PostgresStore store = PostgresStore.of(pool);
         engines.add(Fanout.builder(store).build());

@@ -429,8 +429,8 @@ class DoctorTest {
             assertThat(finding.remedy()).isEqualTo("Start the application.");
 
             // The row that a killed node leaves.
-            database.execute("insert into fanout.node (name, lease_length, children, joined_at, knows_sets)"
-                    + " values ('killed', '300 ms', '{search}', now() - interval '1 hour', true)");
+            database.execute("insert into fanout.node (name, lease_length, children, joined_at, schema_version)"
+                    + " values ('killed', '300 ms', '{search}', now() - interval '1 hour', 53)");
             assertThat(doctor.examine())
                     .allMatch(found -> found.severity() == Severity.ERROR)
                     .anyMatch(found -> found.check() == Check.CHILD_NOT_RUN)
@@ -444,10 +444,10 @@ class DoctorTest {
     @Test
     void a_node_without_a_relay_is_alive_by_its_heartbeat() {
         unstarted().close();
-        database.execute("insert into fanout.node (name, lease_length, children, looked_at, knows_sets)"
-                + " values ('relay', '1 minute', '{}', array[now() + interval '1 hour'], true)");
-        database.execute("insert into fanout.node (name, lease_length, children, joined_at, knows_sets)"
-                + " values ('worker', '1 minute', '{search}', now() - interval '1 hour', true)");
+        database.execute("insert into fanout.node (name, lease_length, children, looked_at, schema_version)"
+                + " values ('relay', '1 minute', '{}', array[now() + interval '1 hour'], 53)");
+        database.execute("insert into fanout.node (name, lease_length, children, joined_at, schema_version)"
+                + " values ('worker', '1 minute', '{search}', now() - interval '1 hour', 53)");
         CompletableFuture<List<Finding>> findings = CompletableFuture.supplyAsync(doctor::examine, Engines.ASIDE);
         await().atMost(Engines.PATIENCE).until(() -> {
             database.execute("update fanout.node set heartbeat = heartbeat + 1");

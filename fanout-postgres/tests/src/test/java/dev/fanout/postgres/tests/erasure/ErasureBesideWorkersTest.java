@@ -2,7 +2,6 @@
 package dev.fanout.postgres.tests.erasure;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.Event;
 import dev.fanout.Fanout;
@@ -22,8 +21,6 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class ErasureBesideWorkersTest extends ErasureFixture {
 
-    private static final String JOIN_OLD_NODE =
-            "insert into fanout.node (name, lease_length, children) values ('old-pod', '1 hour', '{}')";
     private static final Duration LONG = Duration.ofMinutes(10);
 
     ErasureBesideWorkersTest(TestDatabase database) {
@@ -95,24 +92,6 @@ class ErasureBesideWorkersTest extends ErasureFixture {
                 .filteredOn(Event::erased)
                 .extracting(Event::version)
                 .containsExactly(1L, 2L));
-    }
-
-    @Test
-    void erasing_is_refused_beside_an_old_node_which_cannot_join_afterwards() throws Exception {
-        Fanout<Connection> fanout = open(shop());
-        create(fanout, customer("ada"), "eu");
-        database.execute(JOIN_OLD_NODE);
-
-        assertThatThrownBy(() -> fanout.erase(customer("ada")))
-                .isInstanceOf(IllegalStateException.class)
-                .hasMessageContaining("is refused: nodes [old-pod] run an earlier release");
-        assertThatThrownBy(() -> fanout.eraseTenant(customer("ada").tenant()))
-                .isInstanceOf(IllegalStateException.class);
-        assertThat(fanout.history(customer("ada")).events()).noneMatch(Event::erased);
-
-        database.execute("delete from fanout.node");
-        assertThat(fanout.erase(customer("ada"))).isTrue();
-        assertThatThrownBy(() -> database.execute(JOIN_OLD_NODE)).hasStackTraceContaining("entities were erased");
     }
 
     @Test

@@ -26,7 +26,6 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 @Tag("long")
 class SingleConnectionTest {
 
-    private static final String REQUIRED = "select max(version::integer) from fanout.flyway_schema_history";
     private static final Set<String> AFFECTS_TRANSACTION =
             Set.of("setAutoCommit", "prepareStatement", "createStatement", "commit", "rollback");
 
@@ -34,10 +33,7 @@ class SingleConnectionTest {
     private final List<String> callsOfOtherThreads = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Boolean> committed = new CompletableFuture<>();
 
-    /**
-     * Such a script could schedule timers before they raised the required version. A background check on its connection
-     * would commit a part of the script's next transaction.
-     */
+    /** Background work on the script's connection would commit a part of its next transaction. */
     @Test
     void scheduling_a_timer_leaves_the_connection_to_the_script(TestDatabase database) throws Exception {
         database.reset();
@@ -58,7 +54,6 @@ class SingleConnectionTest {
 
         assertThat(callsOfOtherThreads).isEmpty();
         assertThat(database.column("select key from fanout.timers")).containsExactly("key");
-        assertThat(database.number(REQUIRED)).isEqualTo(26);
     }
 
     private static Fanout<Connection> build(DataSource source) {

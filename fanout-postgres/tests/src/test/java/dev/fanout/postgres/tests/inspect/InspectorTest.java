@@ -196,8 +196,8 @@ class InspectorTest {
 
         // A node that crashed leaves its row behind.
         application.stop(PATIENCE);
-        database.execute(
-                "insert into fanout.node (name, lease_length, children) values ('crashed', '1 second', '{ledger}')");
+        database.execute("insert into fanout.node (name, lease_length, children, schema_version)"
+                + " values ('crashed', '1 second', '{ledger}', 53)");
         assertThat(stuckChildren(openTool(pool).inspect().observeStatus())).contains("ledger");
     }
 

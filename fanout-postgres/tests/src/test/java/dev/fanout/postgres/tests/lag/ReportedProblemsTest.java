@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Fanout;
-import dev.fanout.HistoryPolicy;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
 import dev.fanout.postgres.PostgresStore;
@@ -52,20 +51,6 @@ class ReportedProblemsTest {
             await().atMost(Engines.PATIENCE).until(() -> reader.status().isHealthy());
             reporter.report(new Problem("a_gap", "\0", Severity.WARNING, "\0", "\0"), HOUR);
             assertThat(database.column("select kind from fanout.problem")).containsExactly("a_gap");
-        }
-    }
-
-    @Test
-    void a_retention_owner_of_an_earlier_release_is_reported_once_a_stream_has_a_history_policy(TestDatabase database) {
-        try (Fanout<Connection> fanout = Engines.on(database.dataSource()).build()) {
-            long old = database.number(
-                    "insert into fanout.node (name, lease_length, children) values ('old', '10s', '{}') returning id");
-            database.execute("insert into fanout.lease (resource, node) values ('retention', ?)", old);
-            assertThat(fanout.status().problems()).isEmpty();
-
-            fanout.rebuilds().setHistoryPolicy(Engines.STREAM, HistoryPolicy.latest());
-
-            assertThat(fanout.status().problems()).extracting(Problem::kind).containsExactly("history_not_pruned");
         }
     }
 

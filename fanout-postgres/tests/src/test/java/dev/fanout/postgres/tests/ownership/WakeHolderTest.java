@@ -112,8 +112,8 @@ class WakeHolderTest {
     /** Another node, whose listener the holder is. */
     private void listens(Duration lease) {
         database.execute("""
-                insert into fanout.node (name, lease_length, children, listener_pid, listener_start)
-                select 'other', interval '%s', '{}', a.pid, a.backend_start from pg_stat_activity a
+                insert into fanout.node (name, lease_length, children, schema_version, listener_pid, listener_start)
+                select 'other', interval '%s', '{}', 53, a.pid, a.backend_start from pg_stat_activity a
                   join pg_locks l on l.pid = a.pid and l.locktype = 'advisory' and l.mode = 'ExclusiveLock'""".formatted(lease));
     }
 

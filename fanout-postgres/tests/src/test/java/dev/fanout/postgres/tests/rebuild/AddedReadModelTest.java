@@ -143,25 +143,6 @@ class AddedReadModelTest {
 
         proceed.countDown();
         assertThat(fanout.awaitApplied(CHILD, order, Engines.PATIENCE)).isEqualTo(Applied.APPLIED);
-        assertThat(database.number("select max(version::int) from fanout.flyway_schema_history"))
-                .as("the required version")
-                .isLessThan(47);
-    }
-
-    @Test
-    void an_inclusion_waits_for_a_node_of_an_earlier_release() throws Exception {
-        append(old, "c1");
-        database.execute("update fanout.node set schema_version = 45");
-        Fanout<Connection> fanout = deploy(stream -> stream.including("orders", "customers"), ChildSpec::fromHistory);
-        Appended order = append(fanout, "o1");
-        await().atMost(Engines.PATIENCE).until(() -> problems(fanout).contains("backfill_waiting"));
-        assertThat(received).isEmpty();
-        assertThat(fanout.status().isHealthy()).isTrue();
-
-        old.close();
-        assertThat(fanout.awaitApplied(CHILD, order, Engines.PATIENCE)).isEqualTo(Applied.APPLIED);
-        assertThat(drain(fanout)).containsExactly("c1", "o1");
-        await().atMost(Engines.PATIENCE).until(() -> !problems(fanout).contains("backfill_waiting"));
     }
 
     @ParameterizedTest

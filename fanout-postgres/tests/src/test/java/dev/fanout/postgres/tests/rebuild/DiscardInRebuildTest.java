@@ -31,7 +31,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -149,21 +148,6 @@ class DiscardInRebuildTest {
             awaitServing(fanout);
 
             assertThat(generations.get(1).applied).containsExactlyInAnyOrder("a2", "b1");
-        }
-    }
-
-    @Test
-    void a_node_of_an_earlier_release_is_not_asked() throws Exception {
-        try (Fanout<?> fanout = start(true, Order.STRICT)) {
-            append(fanout);
-            until(() -> fanout.status().isDrained());
-            failures.put("a1", RETRIED);
-            fanout.rebuilds().start(CHILD);
-            database.execute("update fanout.node set schema_version = 42");
-
-            assertThat(discard(fanout, CHILD, "a", 1)).isEqualTo(DiscardResult.REBUILDING);
-            assertThat(database.number("select count(*) from fanout.event_discard"))
-                    .isZero();
         }
     }
 

@@ -8,7 +8,6 @@ import static dev.fanout.postgres.tests.repartition.Deliveries.assertExactlyOnce
 import static dev.fanout.postgres.tests.repartition.Deliveries.assertQueuedOnceInOrder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
-import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -45,10 +44,6 @@ import org.junit.jupiter.api.Test;
 class RepartitionTest {
 
     private static final int ASSETS = 20;
-
-    /** The statement with which a node of the previous release joins. */
-    private static final String JOIN_OLD_NODE =
-            "insert into fanout.node (name, lease_length, children) values ('old', '1 hour', '{}')";
 
     private final TestDatabase database;
     private final HikariDataSource pool;
@@ -258,21 +253,6 @@ class RepartitionTest {
         assertExactlyOnceInOrder(database, "table");
         assertExactlyOnceInOrder(database, "late");
         assertAuditBalances(database);
-    }
-
-    @Test
-    void a_node_of_the_previous_release_prevents_a_repartition_and_cannot_join_after_one() {
-        Fanout<Connection> fanout = started(Engines.on(pool, 2));
-        database.execute(JOIN_OLD_NODE);
-
-        assertThatIllegalStateException()
-                .isThrownBy(() -> fanout.repartition(STREAM, 8))
-                .withMessageContaining("nodes [old] run an earlier release");
-        database.execute("delete from fanout.node where name = 'old'");
-        fanout.repartition(STREAM, 8);
-
-        assertThatThrownBy(() -> database.execute(JOIN_OLD_NODE))
-                .hasStackTraceContaining("node old cannot join: stream assets was repartitioned");
     }
 
     private boolean passesUnlessBroken(Event event) {

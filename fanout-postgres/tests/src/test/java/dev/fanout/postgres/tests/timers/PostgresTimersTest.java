@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Append;
-import dev.fanout.AppendRefusedException;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.Status;
@@ -260,21 +259,6 @@ class PostgresTimersTest extends TimersContract<Connection> {
         fanout.erase(OTHER); // runs the sweep that a node runs periodically
 
         assertThat(database.column("select key from fanout.timers")).containsExactly("new");
-    }
-
-    @Test
-    void beside_the_previous_release_only_an_existing_entity_gets_a_timer() throws Exception {
-        Fanout<Connection> fanout = built(orders());
-        database.execute("insert into fanout.node (name, lease_length, children) values ('old', '10 s', '{}')");
-        Append expire = event(ORDER, "expired");
-
-        assertThatThrownBy(() -> schedule(fanout, "expire", ofHours(1), expire))
-                .isInstanceOf(AppendRefusedException.class)
-                .hasMessageContaining("append to the entity first");
-        append(fanout, event(ORDER, "placed"));
-        schedule(fanout, "expire", ofHours(1), expire);
-
-        assertThat(cancel(fanout, "expire")).isTrue();
     }
 
     @Test

@@ -69,12 +69,9 @@ class CatalogUpgradeTest {
     }
 
     @Test
-    void due_timers_fire_the_rate_override_stays_and_the_required_version_rises() throws Exception {
-        assertThat(database.number(RollbackGuardTest.REQUIRED)).isEqualTo(15);
-
+    void due_timers_fire_and_the_rate_override_stays() throws Exception {
         try (CatalogApplication catalog = open()) {
             Fanout<Connection> fanout = catalog.fanout;
-            assertThat(database.number(RollbackGuardTest.REQUIRED)).isEqualTo(26);
             assertThat(fanout.rateLimits().list()).singleElement().satisfies(limit -> {
                 assertThat(limit.rate()).isEqualTo(Rate.perSecond(5));
                 assertThat(limit.declared()).contains(Rate.perSecond(20));

@@ -3,7 +3,6 @@ package dev.fanout.postgres.tests.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Fanout;
 import dev.fanout.StartRefusedException;
@@ -65,10 +64,6 @@ class RequiredVersionTest {
 
             assertThat(require(NEXT)).isFalse();
             assertThat(require(NEXT - 1)).isTrue();
-            await().atMost(TIMEOUT)
-                    .untilAsserted(() -> assertThat(fanout.status().problems())
-                            .anyMatch(problem -> problem.kind().equals("rollback_limited")
-                                    && problem.cause().contains("a new feature")));
         }
         open().close();
         assertThat(versionFindings()).isEmpty();
@@ -90,11 +85,11 @@ class RequiredVersionTest {
     }
 
     @Test
-    void a_release_that_ends_at_version_15_reads_no_later_migration_until_one_is_required() {
+    void a_new_schema_requires_the_previous_release() {
         String seen = "select count(*) from fanout.flyway_schema_history where version is not null";
-        assertThat(database.number(seen)).isEqualTo(15);
-        assertThat(require(16)).isTrue();
-        assertThat(database.number(seen)).isEqualTo(16);
+        assertThat(database.number(seen)).isEqualTo(53);
+        assertThat(require(54)).isTrue();
+        assertThat(database.number(seen)).isEqualTo(54);
     }
 
     @Test

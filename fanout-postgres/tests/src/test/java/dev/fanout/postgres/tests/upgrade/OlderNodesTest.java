@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.tests.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.fanout.Append;
+import dev.fanout.EntityRef;
+import dev.fanout.Fanout;
+import dev.fanout.postgres.PostgresStore;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.PostgresServer;
+import dev.fanout.testkit.TestDatabase;
+import java.sql.Connection;
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Upgrades databases that have rows of nodes from before the previous release. */
+@FanoutTest
+@Tag("long")
+class OlderNodesTest {
+
+    private static final String REQUIRED = "select max(version::integer) from fanout.flyway_schema_history";
+    private static final String NODES = "select name from fanout.node";
+    private static final String JOIN =
+            "insert into fanout.node (name, lease_length, children, knows_sets, schema_version)"
+                    + " values (?, '1 hour', '{}', true, ?)";
+
+    /** No node starts, so none can evict the dead ones. */
+    @Tag("core")
+    @ParameterizedTest
+    @CsvSource({"released, 7, false", "released, 7, true", "payments, 40, false", "payments, 40, true"})
+    void dead_nodes_prevent_no_timer_erasure_or_repartition(
+            String dump, int version, boolean script, PostgresServer server) throws Exception {
+        try (TestDatabase database = server.createDatabase()) {
+            Dump.load(database, dump, Duration.ofHours(1));
+            assertThat(database.column(NODES)).isNotEmpty();
+            if (script) {
+                database.execute(PostgresStore.upgradeScript("fanout", version));
+                assertThat(database.number(REQUIRED)).isEqualTo(53);
+            }
+
+            try (Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(database.pool(4))).stream(
+                                    "probes", stream -> stream.entities("probe"))
+                            .build();
+                    Connection tx = database.connect()) {
+                tx.setAutoCommit(false);
+                fanout.schedule(
+                        tx, "probe", Instant.EPOCH, Append.to("probe", "new").eventJson("expired", "{}"));
+                fanout.append(tx, Append.to("probe", "old").eventJson("created", "{}"));
+                tx.commit();
+
+                assertThat(database.column("select key from fanout.timers")).contains("probe");
+                assertThat(fanout.erase(EntityRef.of("probe", "old"))).isTrue();
+                fanout.repartition("probes", 3);
+                assertThat(database.number("select partitions from fanout.stream where name = 'probes'"))
+                        .as("the old partition and the new ones")
+                        .isEqualTo(1 + 3);
+            }
+            assertThat(database.number(REQUIRED)).isEqualTo(53);
+        }
+    }
+
+    @Test
+    void the_upgrade_keeps_the_nodes_of_the_previous_release_and_evicts_older_ones_for_good(PostgresServer server)
+            throws Exception {
+        try (TestDatabase database = server.createDatabase()) {
+            Dump.load(database, "hotel", Duration.ofHours(1));
+            database.execute("delete from fanout.node");
+            assertThat(database.text("select fanout.require_version(51, 'a feature')::text"))
+                    .isEqualTo("true");
+            String warnings = "select count(*) from fanout.problem where kind = 'rollback_limited'";
+            assertThat(database.number(warnings)).isPositive();
+            database.execute(JOIN, "previous", 53);
+            database.execute(JOIN, "older", 51);
+
+            Fanout.builder(PostgresStore.of(database.pool(4))).build().close();
+
+            assertThat(database.column(NODES)).containsExactly("previous");
+            assertThat(database.number(warnings)).isZero();
+            assertThatThrownBy(() -> database.execute(JOIN, "older", 51))
+                    .hasStackTraceContaining("node older cannot join: the schema requires version 53");
+            assertThat(database.execute(JOIN, "restarted", 53)).isOne();
+        }
+    }
+}
