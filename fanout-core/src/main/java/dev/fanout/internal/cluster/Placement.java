@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cluster;
 
-import dev.fanout.internal.topology.Announcements;
 import dev.fanout.spi.Leases.Node;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -10,15 +9,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.Set;
 
 /**
  * Assigns each resource to the node with the highest score for it (rendezvous hashing; Thaler and Ravishankar, 1998).
  * All nodes compute the same owner from the same list, and a node that joins or leaves moves only its own share.
  *
  * <p>That alone gives three partitions to three different nodes in only two cases of nine. A child's partitions therefore
- * choose in turn among the nodes that still have room, at the price of some more moves. The first has the free choice, so a
- * child with one partition has the same owner under both rules.
+ * choose in turn among the nodes that still have room, at the price of some more moves. The first has the free choice.
  */
 final class Placement {
 
@@ -26,9 +23,6 @@ final class Placement {
 
     /** Returns the resources of a group that a node should own. All nodes MUST list the group in the same order. */
     static List<String> share(List<String> group, List<Node> eligible, long node) {
-        // All eligible nodes MUST use the same rule, or each could leave a partition to another.
-        boolean even =
-                eligible.stream().allMatch(one -> Announcements.hasAll(one, Set.of(Announcements.EVEN_PLACEMENT)));
         List<Long> open = new ArrayList<>(eligible.stream().map(Node::no).toList());
         if (!open.contains(node)) {
             return List.of();
@@ -41,7 +35,7 @@ final class Placement {
             share.add(resource);
             spare -= share.size() > least ? 1 : 0;
             int most = spare > 0 ? least + 1 : least;
-            open.removeIf(one -> even && shares.getOrDefault(one, List.of()).size() >= most);
+            open.removeIf(one -> shares.getOrDefault(one, List.of()).size() >= most);
         }
         return shares.getOrDefault(node, List.of());
     }

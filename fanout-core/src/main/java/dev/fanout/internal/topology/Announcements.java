@@ -47,7 +47,7 @@ import java.util.stream.Stream;
  */
 public final class Announcements {
 
-    /** The entry of a node that can spread a child's partitions evenly. Nodes before 0.9 place each partition alone. */
+    /** Every node writes this entry. Nodes of 0.12 spread a child's partitions evenly only if all nodes of the child have it. */
     public static final String EVEN_PLACEMENT = "#placement(even)";
 
     private static final String RENAMES = "#renames(";

@@ -59,7 +59,7 @@ class PlacementTest {
         for (int count = 1; count <= 7; count++) {
             for (int size = 1; size <= 20; size++) {
                 List<String> group = RESOURCES.subList(size, 2 * size);
-                Map<String, Long> owners = placeGroup(group, count, 0);
+                Map<String, Long> owners = placeGroup(group, count);
 
                 assertThat(owners).containsOnlyKeys(group);
                 for (long node = 1; node <= count; node++) {
@@ -71,30 +71,25 @@ class PlacementTest {
     }
 
     @Test
-    void one_node_of_an_earlier_release_makes_all_nodes_use_its_rule() {
-        assertThat(placeGroup(RESOURCES, 3, 1)).isEqualTo(place(List.of(1L, 2L, 3L)));
-    }
-
-    @Test
-    void a_single_partition_has_the_same_owner_under_both_rules() {
+    void a_single_partition_goes_to_the_node_with_the_highest_score() {
         place(List.of(1L, 2L, 3L))
                 .forEach((resource, node) ->
-                        assertThat(placeGroup(List.of(resource), 3, 0)).containsEntry(resource, node));
+                        assertThat(placeGroup(List.of(resource), 3)).containsEntry(resource, node));
     }
 
     @Test
     void a_fourth_node_moves_little_more_than_its_quarter_of_a_large_group() {
-        Map<String, Long> moved = placeGroup(RESOURCES, 4, 0);
-        placeGroup(RESOURCES, 3, 0).forEach(moved::remove);
+        Map<String, Long> moved = placeGroup(RESOURCES, 4);
+        placeGroup(RESOURCES, 3).forEach(moved::remove);
 
         assertThat(moved).hasSizeBetween(75, 100);
     }
 
     /** Each node computes its own share, from a list of nodes in another order. */
-    private static Map<String, Long> placeGroup(List<String> group, int count, int earlier) {
+    private static Map<String, Long> placeGroup(List<String> group, int count) {
         List<Node> nodes = new ArrayList<>();
         for (long no = 1; no <= count; no++) {
-            nodes.add(new Node(no, "node", 0, Duration.ZERO, no <= earlier ? Set.of() : Set.of("#placement(even)")));
+            nodes.add(new Node(no, "node", 0, Duration.ZERO, Set.of()));
         }
         Map<String, Long> owners = new HashMap<>();
         for (long no = 1; no <= count; no++) {

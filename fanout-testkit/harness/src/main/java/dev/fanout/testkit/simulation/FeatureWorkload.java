@@ -33,7 +33,6 @@ interface FeatureWorkload {
                 case DELAY_ROLLOUTS -> workloads.add(new DelayRolloutWorkload(context));
                 case DOCUMENT_CHANGES -> workloads.add(new DocumentChangeWorkload(context));
                 case APPEND_ORDER -> workloads.add(new OrderWorkload(context.options()));
-                case PLACEMENT_ROLLOUTS -> workloads.add(new PlacementRolloutWorkload(context));
                 default -> {}
             }
         }

@@ -44,11 +44,5 @@ public enum Use {
      *
      * @since 0.9.0
      */
-    APPEND_ORDER,
-    /**
-     * Releases with different rules for placing partitions run at the same time.
-     *
-     * @since 0.9.0
-     */
-    PLACEMENT_ROLLOUTS
+    APPEND_ORDER
 }

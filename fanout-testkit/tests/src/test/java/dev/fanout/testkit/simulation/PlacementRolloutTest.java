@@ -32,27 +32,17 @@ class PlacementRolloutTest {
     private final Deque<Fanout<MemoryTransaction>> replicas = new ArrayDeque<>();
 
     @Test
-    void a_rollout_and_its_rollback_leave_nothing_unowned_and_move_no_single_partition_needlessly() {
-        IntStream.range(0, 3).forEach(i -> start(true, CHILDREN));
+    void a_rollout_leaves_nothing_unowned_and_moves_no_single_partition_needlessly() {
+        IntStream.range(0, 3).forEach(i -> start());
 
-        replaceAll(false);
-        assertThat(ownersPerChild(0)).containsOnly(3L);
-
-        replaceAll(true);
-        assertThat(ownersPerChild(0)).contains(2L);
-    }
-
-    @Test
-    void an_earlier_release_without_the_child_does_not_prevent_even_placement() {
-        start(true, 0);
-        IntStream.range(0, 3).forEach(i -> start(false, CHILDREN));
+        replaceAll();
 
         assertThat(ownersPerChild(0)).containsOnly(3L);
     }
 
     @Test
     void the_partitions_from_before_a_repartition_do_not_count() {
-        IntStream.range(0, 3).forEach(i -> start(false, CHILDREN));
+        IntStream.range(0, 3).forEach(i -> start());
         replicas.getFirst().repartition("wide", 2);
         settle();
         replicas.getFirst().repartition("wide", 3);
@@ -61,10 +51,10 @@ class PlacementRolloutTest {
         assertThat(ownersPerChild(5)).containsOnly(3L);
     }
 
-    private void replaceAll(boolean earlier) {
+    private void replaceAll() {
         for (int i = 0; i < 3; i++) {
             List<Held> before = owned("child/single");
-            start(earlier, CHILDREN);
+            start();
             var nodes = observer.leases().survey().nodes().stream()
                     .mapToLong(node -> node.no())
                     .summaryStatistics();
@@ -82,12 +72,12 @@ class PlacementRolloutTest {
         }
     }
 
-    private void start(boolean earlier, int children) {
+    private void start() {
         Store<MemoryTransaction> store = database.connect(time.another());
-        var builder = Fanout.builder(earlier ? EarlierPlacement.of(store) : store);
+        var builder = Fanout.builder(store);
         builder.stream("wide", stream -> stream.entities("asset").partitions(3));
         builder.stream("single", stream -> stream.entities("order"));
-        for (int i = 0; i < children; i++) {
+        for (int i = 0; i < CHILDREN; i++) {
             for (String stream : List.of("wide", "single")) {
                 builder.child(stream + i, child -> child.of(stream).projection(event -> Outcome.applied()));
             }

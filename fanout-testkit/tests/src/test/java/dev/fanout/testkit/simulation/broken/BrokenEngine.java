@@ -58,13 +58,6 @@ enum BrokenEngine {
             "child.dropsBehind()",
             "true"),
 
-    PLACEMENT_RULES_MIXED(
-            "a node places partitions evenly beside a node of an earlier release",
-            "dev.fanout.internal.cluster.Placement",
-            ".allMatch(",
-            ".anyMatch(",
-            Use.PLACEMENT_ROLLOUTS),
-
     RETRY_OVERTAKES(
             "a suspect passes the events that were rolled back with it",
             "dev.fanout.internal.dispatch.Dispatcher",
