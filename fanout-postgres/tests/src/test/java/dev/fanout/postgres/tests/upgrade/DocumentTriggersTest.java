@@ -84,9 +84,8 @@ class DocumentTriggersTest {
     }
 
     @Test
-    void old_triggers_are_healthy_and_are_replaced_without_a_refresh_by_ones_that_old_nodes_accept() {
+    void old_triggers_are_healthy_and_are_replaced_without_a_refresh() {
         List<String> markers = markers();
-        assertThat(items().triggerSql(database.dataSource())).contains(markers);
         catchUp(items(), fanout -> {});
         String refreshedAt = "select refreshed_at::text from fanout.document_status";
         String before = database.text(refreshedAt);
@@ -97,6 +96,15 @@ class DocumentTriggersTest {
         assertThat(database.text("select string_agg(prosrc, '') from pg_proc where proname like 'fanout_item%'"))
                 .contains(markers)
                 .contains("-- records item", "-- records review");
+    }
+
+    @Test
+    void old_triggers_can_be_replaced_by_a_generated_script() {
+        catchUp(items(), fanout -> {});
+
+        database.execute(items().triggerSql(database.dataSource()));
+
+        catchUp(items(), fanout -> database.execute("update review set stars = 2 where item_id = 1"));
     }
 
     @Test
@@ -114,9 +122,7 @@ class DocumentTriggersTest {
                 .table("item", "id")
                 .table("review", "item_id")
                 .table("review", "item_id", LOOKUP);
-        assertThat(items.triggerSql(database.dataSource()))
-                .contains("key (stars)")
-                .contains(markers());
+        assertThat(items.triggerSql(database.dataSource())).contains("key (stars)");
 
         catchUp(items, fanout -> {});
         catchUp(items.installTriggers(), fanout -> database.execute("update review set stars = 2 where item_id = 1"));
