@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.capture;
 
-import dev.fanout.documents.internal.sql.Keys;
-import dev.fanout.documents.internal.sql.Sql;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Keeps trigger functions compatible with format 1, which declares no {@link RecordedKey}. Applications' migrations
- * contain such functions, and older nodes accept a function only if it contains the hash of their own text.
+ * Reads trigger functions of format 1, which declares no {@link RecordedKey}. Applications' schemas and migrations contain
+ * such functions, where fanout's migrations cannot convert them.
  */
 final class FirstFormat {
 
@@ -38,22 +35,5 @@ final class FirstFormat {
                 .results()
                 .map(match -> match.group(1).replace("\"\"", "\""))
                 .toList();
-    }
-
-    /** Returns the text that an older node with the same definition looks for. */
-    static String marker(TriggerScript script) {
-        Sql sql = script.sql();
-        TableColumns withoutVirtual = new TableColumns(script.columns().all(), Map.of());
-        StringBuilder dependencies = new StringBuilder();
-        script.keys().forEach((name, key) -> {
-            String read = sql.fill("trigger/format1-" + script.level(), script.expressions(withoutVirtual, key));
-            dependencies.append(sql.fill(
-                    "trigger/format1-dependency",
-                    Map.of("read", read.stripTrailing(), "definition", script.definition(), "name", name)));
-        });
-        String body = sql.fill(
-                "trigger/format1-body",
-                Map.of("dependencies", dependencies.toString(), "definition", script.definition()));
-        return "version " + Keys.hash(script.settings() + body, 8);
     }
 }

@@ -5,7 +5,6 @@ import dev.fanout.documents.internal.sql.Column;
 import dev.fanout.documents.internal.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -113,11 +112,7 @@ public final class InstalledTrigger {
                 keys.put(key.name(), table.find(key.columns()));
             }
         }
-        List<String> inherited = new ArrayList<>(byRow == needed.byRow() && columnsExist(table) ? markers : List.of());
-        TriggerScript declared = needed.withoutSupplementary();
-        if (keys.keySet().containsAll(declared.keys().keySet())) {
-            inherited.add(FirstFormat.marker(declared));
-        }
+        List<String> inherited = byRow == needed.byRow() && columnsExist(table) ? markers : List.of();
         return new TriggerScript(
                 needed.definition(),
                 needed.sql(),

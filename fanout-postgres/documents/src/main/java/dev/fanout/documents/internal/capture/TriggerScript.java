@@ -76,7 +76,7 @@ public record TriggerScript(
     /** Returns the statements that replace only the function. They do not lock the table. */
     public String functionScript() {
         StringBuilder header = new StringBuilder();
-        Stream.concat(Stream.of(marker(), FirstFormat.marker(withoutSupplementary())), inheritedMarkers.stream())
+        Stream.concat(Stream.of(marker()), inheritedMarkers.stream())
                 .distinct()
                 .forEach(marker -> header.append("-- ").append(marker).append('\n'));
         recorded().forEach(key -> header.append(key.comment()));
@@ -110,7 +110,7 @@ public record TriggerScript(
                 .toList();
     }
 
-    String level() {
+    private String level() {
         return byRow ? "row" : "statement";
     }
 
@@ -121,7 +121,7 @@ public record TriggerScript(
     }
 
     /** A plan is kept for the session, so one that a bulk statement made must not compile code for every later row. */
-    String settings() {
+    private String settings() {
         return "set search_path = pg_catalog, pg_temp set jit = off"
                 + (printsTime() ? " set timezone = 'UTC' set datestyle = 'ISO'" : "");
     }
@@ -135,7 +135,7 @@ public record TriggerScript(
     }
 
     /** Returns the SQL for the key and the compared values of each row that the templates name. */
-    Map<String, String> expressions(TableColumns readable, List<Column> key) {
+    private Map<String, String> expressions(TableColumns readable, List<Column> key) {
         Map<String, String> expressions = new HashMap<>();
         Map.of("", "t", "old_", byRow ? "old" : "o", "new_", byRow ? "new" : "n")
                 .forEach((prefix, row) -> {
