@@ -72,7 +72,8 @@ class ProblemCatalogueTest {
 
     @Test
     void sql_uses_catalogued_kinds_with_their_severities() throws IOException {
-        String sql = sources(".sql");
+        String sql =
+                sources(".sql").replace("values ('rollback_limited'", ""); // V20 wrote it; that function is replaced
         assertThat(find("'([a-z]+_\\w+)'(?: as kind)?, (?:[^,\\n]+, )?'(WARNING|ERROR)'", sql))
                 .hasSizeGreaterThan(10)
                 .allSatisfy(row -> assertThat(severity(row.group(2)))
