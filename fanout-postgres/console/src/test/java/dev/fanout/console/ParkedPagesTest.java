@@ -300,7 +300,7 @@ class ParkedPagesTest {
         try {
             assertThat(browser.page("/nodes")).contains("Checking", "different releases");
             eventually(() -> Pattern.compile(
-                            "node-a.*>Live<.*>lagging</a> 0<.*retention.*old &lt;b&gt;.*>Dead<.*>15<", Pattern.DOTALL)
+                            "node-a.*>Live<.*>lagging</a> 0<.*retention.*old &lt;b&gt;.*>Dead<.*>53<", Pattern.DOTALL)
                     .matcher(browser.page("/nodes"))
                     .find());
         } finally {

@@ -21,6 +21,29 @@ delete from ${schema}.node where schema_version < 53;
 -- These warnings name a lower required version.
 delete from ${schema}.problem where kind = 'rollback_limited';
 
+-- Raises the required version. Returns true if it is at least p_version afterwards. Returns false and changes nothing while a node of
+-- an earlier release is registered, also a dead one. p_feature is unused, but nodes of 0.12 pass it.
+create or replace function ${schema}.require_version(p_version integer, p_feature text) returns boolean
+language plpgsql volatile security definer set search_path = pg_catalog, pg_temp as $$
+begin
+    if exists (select from ${schema}.flyway_schema_history h where h.version::integer >= p_version) then
+        return true;
+    end if;
+    if not exists (select from ${schema}.flyway_schema_history h where starts_with(h.script, 'V' || p_version || '__')) then
+        raise invalid_parameter_value using message = format('the schema has no migration %s: migrate it first', p_version);
+    end if;
+    -- MUST precede the query: either this transaction sees an older node, or refuse_node_below_required sees the new version.
+    perform pg_advisory_xact_lock('${schema}.node'::regclass::oid::integer, 2);
+    if exists (select from ${schema}.node n where n.schema_version < p_version) then
+        return false;
+    end if;
+    update ${schema}.flyway_schema_history h
+       set version = substring(h.script, '^V([0-9]+)__')
+     where h.version is null and substring(h.script, '^V([0-9]+)__')::integer <= p_version;
+    return true;
+end
+$$;
+
 drop trigger refuse_old_node on ${schema}.node;
 drop trigger refuse_node_after_erasure on ${schema}.node;
 drop trigger document_hand_over on ${schema}.document_missed;
