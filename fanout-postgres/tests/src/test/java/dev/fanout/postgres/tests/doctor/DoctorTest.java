@@ -359,8 +359,8 @@ class DoctorTest {
         Doctor ofOld = Doctor.of(database.dataSource(), "old").timeout(Duration.ofSeconds(30));
 
         only(findings(ofOld, Check.CHILD_NOT_RUN), Check.CHILD_NOT_RUN, Severity.ERROR, "child search");
-        database.execute("insert into old.node (name, lease_length, children, joined_at, knows_sets)"
-                + " values ('killed', '100 ms', '{search}', now() - interval '1 hour', true)");
+        database.execute("insert into old.node (name, lease_length, children, joined_at, schema_version)"
+                + " values ('killed', '100 ms', '{search}', now() - interval '1 hour', 27)");
         only(findings(ofOld, Check.CHILD_NOT_RUN), Check.CHILD_NOT_RUN, Severity.ERROR, "child search");
         database.execute("update old.node set lease_length = '1 day'");
         assertThat(findings(ofOld, Check.CHILD_NOT_RUN)).isEmpty();
