@@ -83,11 +83,6 @@ final class CheckpointChecker {
             }
             entityModel.parked.merge(parkedEvent.version(), parkedEvent.position(), Math::min);
             entityModel.wasParked = true;
-            // An entity that a filter has parked may never have had a call.
-            PartitionLog log = attached.partition(checkpoint.partition()).log;
-            if (entityModel.entity == null && parkedEvent.position() >= 0 && parkedEvent.position() < log.head()) {
-                entityModel.entity = log.get(parkedEvent.position()).entity();
-            }
         }
         for (Blocked blocked : checkpoint.parking().blocked()) {
             attached.entityModel(blocked.entityNo()).blocked = true;

@@ -8,6 +8,7 @@ import dev.fanout.Rebuild;
 import dev.fanout.spi.Attachments.State;
 import dev.fanout.spi.Attachments.Stored;
 import dev.fanout.spi.Cursors.Advance;
+import dev.fanout.spi.Cursors.Aside;
 import dev.fanout.spi.Cursors.Cursor;
 import dev.fanout.spi.Cursors.Forward;
 import dev.fanout.spi.Layout;
@@ -308,6 +309,11 @@ final class Model {
         forwarded(owner, checkpoint);
         if (owner.child.isQueue()) {
             enqueued(owner, checkpoint);
+        }
+        // An entity that a filter has parked, from the log or from the history, may never have had a call.
+        for (Aside parked : checkpoint.parking().parked()) {
+            logModel.entity(parked.entityNo())
+                    .ifPresent(entity -> owner.entityModel(parked.entityNo()).entity = entity);
         }
         checkpoints.advanced(owner, GateCommits.withoutConfirmed(checkpoint));
         trace.add(checkpoint.to().position());
