@@ -15,6 +15,7 @@ open module dev.fanout.core {
     exports dev.fanout.internal.append;
     exports dev.fanout.internal.audit;
     exports dev.fanout.internal.await;
+    exports dev.fanout.internal.bridge;
     exports dev.fanout.internal.cluster;
     exports dev.fanout.internal.consumer;
     exports dev.fanout.internal.cursor;
@@ -25,17 +26,16 @@ open module dev.fanout.core {
     exports dev.fanout.internal.lag;
     exports dev.fanout.internal.log;
     exports dev.fanout.internal.dispatch;
+    exports dev.fanout.internal.problem;
     exports dev.fanout.internal.queue;
     exports dev.fanout.internal.ratelimit;
     exports dev.fanout.internal.rebuild;
     exports dev.fanout.internal.relay;
     exports dev.fanout.internal.retention;
     exports dev.fanout.internal.runtime;
+    exports dev.fanout.internal.store;
     exports dev.fanout.internal.subscription;
     exports dev.fanout.internal.timer;
     exports dev.fanout.internal.topology;
     exports dev.fanout.internal.upcast;
-    exports dev.fanout.spi;
-    exports dev.fanout.spi.internal;
-    exports dev.fanout.spi.internal.engine;
 }

@@ -20,20 +20,20 @@ import dev.fanout.internal.append.AppendPlan;
 import dev.fanout.internal.append.BatchOrder;
 import dev.fanout.internal.append.FanoutInterceptorChain;
 import dev.fanout.internal.append.ReplayedAppends;
+import dev.fanout.internal.bridge.Acknowledgements;
+import dev.fanout.internal.bridge.CallThread;
+import dev.fanout.internal.bridge.DeliveryScope;
+import dev.fanout.internal.bridge.HandlerCall;
 import dev.fanout.internal.cluster.FilterRollout;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.lag.RenamedChildProblems;
+import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.internal.runtime.FailureText;
-import dev.fanout.spi.Appends.Work;
-import dev.fanout.spi.Causes;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.AcceptedLosses;
-import dev.fanout.spi.internal.Acknowledgements;
-import dev.fanout.spi.internal.CallThread;
-import dev.fanout.spi.internal.DeliveryScope;
-import dev.fanout.spi.internal.HandlerCall;
-import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.internal.store.AcceptedLosses;
+import dev.fanout.internal.store.Appends.Work;
+import dev.fanout.internal.store.Causes;
+import dev.fanout.internal.store.Store;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -535,7 +535,7 @@ public final class Fanout<T> implements AutoCloseable {
         if (validFor.isNegative() || validFor.isZero() || validFor.compareTo(Duration.ofDays(36_525)) > 0) {
             throw new IllegalArgumentException("validFor must be positive and at most 100 years, but is " + validFor);
         }
-        engine.requireOpen().distances().report(Objects.requireNonNull(problem, "problem"), validFor);
+        engine.requireOpen().lag().report(Objects.requireNonNull(problem, "problem"), validFor);
     }
 
     /**
@@ -561,7 +561,7 @@ public final class Fanout<T> implements AutoCloseable {
         if (kind.equals(ProblemKind.FILTER_ROLLOUT.id())) {
             FilterRollout.resolve(store, name);
         }
-        store.distances().resolve(Causes.storable(kind), name);
+        store.lag().resolve(Causes.storable(kind), name);
         RenamedChildProblems.resolve(store, kind, name);
     }
 

@@ -3,9 +3,9 @@ package dev.fanout;
 
 import dev.fanout.internal.admin.DefaultRebuilds;
 import dev.fanout.internal.admin.EngineInternals;
+import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.engine.EngineBuilder;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.engine.EngineAccess;
+import dev.fanout.internal.store.Store;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;

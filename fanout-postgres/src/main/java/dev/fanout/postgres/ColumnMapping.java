@@ -2,9 +2,9 @@
 package dev.fanout.postgres;
 
 import dev.fanout.FanoutException;
+import dev.fanout.internal.bridge.AuditedTable;
+import dev.fanout.internal.bridge.ContentDiff;
 import dev.fanout.postgres.QueryShape.Column;
-import dev.fanout.spi.internal.ContentDiff;
-import dev.fanout.spi.internal.engine.AuditedTable;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres;
 
-import dev.fanout.spi.internal.CallThread;
-import dev.fanout.spi.internal.FanoutThread;
+import dev.fanout.internal.bridge.CallThread;
+import dev.fanout.internal.bridge.FanoutThread;
 import java.lang.ref.WeakReference;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

@@ -4,6 +4,64 @@ package dev.fanout.postgres;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.ChildSpec;
 import dev.fanout.StartRefusedException;
+import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.store.AcceptedLosses;
+import dev.fanout.internal.store.AddedRoutes;
+import dev.fanout.internal.store.Appends;
+import dev.fanout.internal.store.Attachments;
+import dev.fanout.internal.store.AuditRecords;
+import dev.fanout.internal.store.BoundedUnparking;
+import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.CrashNotes;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.DeclaredDelays;
+import dev.fanout.internal.store.DocumentOperations;
+import dev.fanout.internal.store.EmptiedSchemas;
+import dev.fanout.internal.store.ErasureEvidence;
+import dev.fanout.internal.store.Erasures;
+import dev.fanout.internal.store.EventAttempts;
+import dev.fanout.internal.store.EventDiscards;
+import dev.fanout.internal.store.Extensions;
+import dev.fanout.internal.store.FailureFacts;
+import dev.fanout.internal.store.FilterHistories;
+import dev.fanout.internal.store.Gains;
+import dev.fanout.internal.store.GateCommits;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.HistoryPolicies;
+import dev.fanout.internal.store.Inclusions;
+import dev.fanout.internal.store.InstanceControls;
+import dev.fanout.internal.store.InstanceProbes;
+import dev.fanout.internal.store.ItemRetries;
+import dev.fanout.internal.store.Lag;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.LogHeads;
+import dev.fanout.internal.store.LogProbes;
+import dev.fanout.internal.store.NodeVersions;
+import dev.fanout.internal.store.Notifications;
+import dev.fanout.internal.store.OrderedBatches;
+import dev.fanout.internal.store.OrderedHistory;
+import dev.fanout.internal.store.Outbox;
+import dev.fanout.internal.store.Parked;
+import dev.fanout.internal.store.ParkedSelections;
+import dev.fanout.internal.store.PendingChanges;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.PoolUsage;
+import dev.fanout.internal.store.Promotions;
+import dev.fanout.internal.store.Queues;
+import dev.fanout.internal.store.RateLimitRecords;
+import dev.fanout.internal.store.RebuildRequests;
+import dev.fanout.internal.store.Repartitioning;
+import dev.fanout.internal.store.Retention;
+import dev.fanout.internal.store.ScheduledRetries;
+import dev.fanout.internal.store.SelectiveClaims;
+import dev.fanout.internal.store.SharedPolls;
+import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.TableSizes;
+import dev.fanout.internal.store.Tenants;
+import dev.fanout.internal.store.Timers;
 import dev.fanout.postgres.internal.append.PostgresAppends;
 import dev.fanout.postgres.internal.append.PostgresTimers;
 import dev.fanout.postgres.internal.audit.PostgresAuditRecords;
@@ -30,7 +88,7 @@ import dev.fanout.postgres.internal.log.PostgresOutbox;
 import dev.fanout.postgres.internal.log.PostgresRetention;
 import dev.fanout.postgres.internal.log.PostgresTenantEventReader;
 import dev.fanout.postgres.internal.log.TenantNotifyDebouncer;
-import dev.fanout.postgres.internal.notify.PostgresWakes;
+import dev.fanout.postgres.internal.notify.PostgresNotifications;
 import dev.fanout.postgres.internal.queue.PostgresClaims;
 import dev.fanout.postgres.internal.queue.PostgresFilterBlockedEntities;
 import dev.fanout.postgres.internal.queue.PostgresInstanceControls;
@@ -47,64 +105,6 @@ import dev.fanout.postgres.internal.schema.StoreOpener;
 import dev.fanout.postgres.internal.topology.PostgresAttachments;
 import dev.fanout.postgres.internal.topology.PostgresFilterHistories;
 import dev.fanout.postgres.internal.topology.PostgresPromotions;
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Attachments;
-import dev.fanout.spi.Claims;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.Distances;
-import dev.fanout.spi.Erasures;
-import dev.fanout.spi.History;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Leases;
-import dev.fanout.spi.Log;
-import dev.fanout.spi.Outbox;
-import dev.fanout.spi.Parked;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.Queues;
-import dev.fanout.spi.RebuildRequests;
-import dev.fanout.spi.Repartitioning;
-import dev.fanout.spi.Retention;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.Tenants;
-import dev.fanout.spi.Wakes;
-import dev.fanout.spi.internal.AcceptedLosses;
-import dev.fanout.spi.internal.AddedRoutes;
-import dev.fanout.spi.internal.AuditRecords;
-import dev.fanout.spi.internal.BoundedUnparking;
-import dev.fanout.spi.internal.CrashNotes;
-import dev.fanout.spi.internal.DeclaredDelays;
-import dev.fanout.spi.internal.DocumentOperations;
-import dev.fanout.spi.internal.EmptiedSchemas;
-import dev.fanout.spi.internal.ErasureEvidence;
-import dev.fanout.spi.internal.EventAttempts;
-import dev.fanout.spi.internal.EventDiscards;
-import dev.fanout.spi.internal.Extensions;
-import dev.fanout.spi.internal.FailureFacts;
-import dev.fanout.spi.internal.FanoutThread;
-import dev.fanout.spi.internal.FilterHistories;
-import dev.fanout.spi.internal.Gains;
-import dev.fanout.spi.internal.GateCommits;
-import dev.fanout.spi.internal.HistoryPolicies;
-import dev.fanout.spi.internal.Inclusions;
-import dev.fanout.spi.internal.InstanceControls;
-import dev.fanout.spi.internal.InstanceProbes;
-import dev.fanout.spi.internal.ItemRetries;
-import dev.fanout.spi.internal.LogHeads;
-import dev.fanout.spi.internal.LogProbes;
-import dev.fanout.spi.internal.NodeVersions;
-import dev.fanout.spi.internal.OrderedBatches;
-import dev.fanout.spi.internal.OrderedHistory;
-import dev.fanout.spi.internal.ParkedSelections;
-import dev.fanout.spi.internal.PendingChanges;
-import dev.fanout.spi.internal.PoolUsage;
-import dev.fanout.spi.internal.Promotions;
-import dev.fanout.spi.internal.RateLimitRecords;
-import dev.fanout.spi.internal.ScheduledRetries;
-import dev.fanout.spi.internal.SelectiveClaims;
-import dev.fanout.spi.internal.SharedPolls;
-import dev.fanout.spi.internal.TableSizes;
-import dev.fanout.spi.internal.Timers;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
@@ -183,7 +183,7 @@ public final class PostgresStore implements Store<Connection> {
     private final PostgresLagStore distances;
     private final PostgresHistoryAndRebuilds history;
     private final PostgresLeases leases;
-    private final PostgresWakes wakes;
+    private final PostgresNotifications wakes;
     private final Extensions extensions;
     private final AtomicBoolean taken = new AtomicBoolean();
     private final @Nullable DeliveryInterceptor interceptor;
@@ -213,7 +213,7 @@ public final class PostgresStore implements Store<Connection> {
         this.distances = new PostgresLagStore(storeContext);
         this.history = new PostgresHistoryAndRebuilds(storeContext);
         this.leases = new PostgresLeases(storeContext);
-        this.wakes = new PostgresWakes(storeContext, platform::construct);
+        this.wakes = new PostgresNotifications(storeContext, platform::construct);
         this.extensions = storeContext.extensions();
         extensions.register(AuditRecords.class, new PostgresAuditRecords(storeContext, platform));
         extensions.register(BoundedUnparking.class, new PostgresFilterBlockedEntities(storeContext));
@@ -466,7 +466,7 @@ public final class PostgresStore implements Store<Connection> {
     }
 
     @Override
-    public Distances distances() {
+    public Lag lag() {
         return distances;
     }
 
@@ -491,7 +491,7 @@ public final class PostgresStore implements Store<Connection> {
     }
 
     @Override
-    public Wakes wakes() {
+    public Notifications notifications() {
         return wakes;
     }
 

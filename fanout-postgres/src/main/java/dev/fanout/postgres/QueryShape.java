@@ -4,8 +4,8 @@ package dev.fanout.postgres;
 import static dev.fanout.FanoutException.oneLine;
 
 import dev.fanout.FanoutException;
+import dev.fanout.internal.bridge.AuditedTable;
 import dev.fanout.jdbc.internal.QueryText;
-import dev.fanout.spi.internal.engine.AuditedTable;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;

@@ -3,9 +3,9 @@ package dev.fanout.postgres;
 
 import dev.fanout.Audit;
 import dev.fanout.EntityRef;
+import dev.fanout.internal.bridge.ContentDiff;
+import dev.fanout.internal.bridge.TypedAuditSource;
 import dev.fanout.postgres.QueryShape.Column;
-import dev.fanout.spi.internal.ContentDiff;
-import dev.fanout.spi.internal.engine.TypedAuditSource;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -4,7 +4,7 @@ package dev.fanout.postgres;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.fanout.spi.Platform;
+import dev.fanout.internal.store.Platform;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.concurrent.CountDownLatch;

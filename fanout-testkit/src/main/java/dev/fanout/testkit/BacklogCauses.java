@@ -5,7 +5,7 @@ import dev.fanout.Children;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutException;
 import dev.fanout.Status;
-import dev.fanout.spi.internal.engine.EngineAccess;
+import dev.fanout.internal.bridge.EngineAccess;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

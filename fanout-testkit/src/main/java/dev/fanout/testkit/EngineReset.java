@@ -2,10 +2,10 @@
 package dev.fanout.testkit;
 
 import dev.fanout.Fanout;
-import dev.fanout.spi.internal.EmptiedSchemas;
-import dev.fanout.spi.internal.engine.EngineAccess;
-import dev.fanout.spi.internal.engine.ManagedStore;
-import dev.fanout.spi.internal.engine.TestResets;
+import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.ManagedStore;
+import dev.fanout.internal.bridge.TestResets;
+import dev.fanout.internal.store.EmptiedSchemas;
 import dev.fanout.testkit.internal.Sql;
 import java.sql.Connection;
 import java.sql.PreparedStatement;

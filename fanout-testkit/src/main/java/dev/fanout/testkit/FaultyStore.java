@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit;
 
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Outbox;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.Wakes;
-import dev.fanout.spi.internal.SharedPolls;
+import dev.fanout.internal.store.Appends;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Notifications;
+import dev.fanout.internal.store.Outbox;
+import dev.fanout.internal.store.SharedPolls;
+import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.internal.ForwardingStore;
 import java.time.Duration;
 import java.util.Map;
@@ -27,7 +27,7 @@ public final class FaultyStore<T> extends ForwardingStore<T> {
 
     private final Store<T> store;
     private final Outbox outbox = new StoppableOutbox();
-    private final Wakes wakes = new LossyWakes();
+    private final Notifications wakes = new LossyNotifications();
     private volatile boolean losing;
     private volatile PausePoint pausePoint = PausePoint.open();
 
@@ -114,7 +114,7 @@ public final class FaultyStore<T> extends ForwardingStore<T> {
     }
 
     @Override
-    public Wakes wakes() {
+    public Notifications notifications() {
         return wakes;
     }
 
@@ -156,45 +156,45 @@ public final class FaultyStore<T> extends ForwardingStore<T> {
     }
 
     /** Wraps each listener so that notifications can be dropped. */
-    private final class LossyWakes implements Wakes {
+    private final class LossyNotifications implements Notifications {
 
         @Override
-        public void listen(Hearer listener) {
-            store.wakes().listen(new LossyListener(listener));
+        public void listen(Listener listener) {
+            store.notifications().listen(new LossyListener(listener));
         }
 
         @Override
         public void stop() {
-            store.wakes().stop();
+            store.notifications().stop();
         }
 
         @Override
         public void call(Awaited awaited) {
-            store.wakes().call(awaited);
+            store.notifications().call(awaited);
         }
 
         @Override
         public void answer(Awaited awaited) {
-            store.wakes().answer(awaited);
+            store.notifications().answer(awaited);
         }
 
         @Override
         public boolean hold(int lane) {
-            return store.wakes().hold(lane);
+            return store.notifications().hold(lane);
         }
 
         @Override
         public OptionalLong letGo(int lane) {
-            return store.wakes().letGo(lane);
+            return store.notifications().letGo(lane);
         }
     }
 
     /** Forwards notifications unless they are being dropped. */
-    private final class LossyListener implements Wakes.Hearer {
+    private final class LossyListener implements Notifications.Listener {
 
-        private final Wakes.Hearer listener;
+        private final Notifications.Listener listener;
 
-        LossyListener(Wakes.Hearer listener) {
+        LossyListener(Notifications.Listener listener) {
             this.listener = listener;
         }
 
@@ -239,14 +239,14 @@ public final class FaultyStore<T> extends ForwardingStore<T> {
         }
 
         @Override
-        public void called(Wakes.Awaited awaited) {
+        public void called(Notifications.Awaited awaited) {
             if (!losing) {
                 listener.called(awaited);
             }
         }
 
         @Override
-        public void answered(Wakes.Awaited awaited) {
+        public void answered(Notifications.Awaited awaited) {
             if (!losing) {
                 listener.answered(awaited);
             }

@@ -3,8 +3,8 @@ package dev.fanout.testkit;
 
 import dev.fanout.Codec;
 import dev.fanout.Settings;
+import dev.fanout.internal.store.Declaration;
 import dev.fanout.postgres.PostgresStore;
-import dev.fanout.spi.Declaration;
 import dev.fanout.testkit.internal.ThreadLeakDetector;
 import java.time.Duration;
 import java.util.List;

@@ -2,7 +2,7 @@
 package dev.fanout.testkit;
 
 import dev.fanout.EntityRef;
-import dev.fanout.spi.internal.Timers;
+import dev.fanout.internal.store.Timers;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;

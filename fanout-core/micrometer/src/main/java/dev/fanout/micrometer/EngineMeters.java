@@ -7,7 +7,7 @@ import dev.fanout.Inspector;
 import dev.fanout.Queue;
 import dev.fanout.RateLimits.Limit;
 import dev.fanout.Status;
-import dev.fanout.spi.internal.engine.EngineAccess;
+import dev.fanout.internal.bridge.EngineAccess;
 import io.micrometer.core.instrument.Counter;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -3,11 +3,11 @@ package dev.fanout.internal.admin;
 
 import dev.fanout.Queue;
 import dev.fanout.Status.Problem;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.FilterHistories;
-import dev.fanout.spi.internal.FilterHistories.Rejections;
-import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.store.FilterHistories;
+import dev.fanout.internal.store.FilterHistories.Rejections;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Store;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -5,7 +5,7 @@ import dev.fanout.Audit;
 import dev.fanout.Audits;
 import dev.fanout.FanoutException;
 import dev.fanout.internal.engine.Engine;
-import dev.fanout.spi.internal.AuditRecords;
+import dev.fanout.internal.store.AuditRecords;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;

@@ -13,18 +13,18 @@ import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.engine.EngineBuilder;
 import dev.fanout.internal.rebuild.CompactedStreams;
 import dev.fanout.internal.runtime.ArgumentChecks;
+import dev.fanout.internal.store.Attachments;
+import dev.fanout.internal.store.Attachments.Stored;
+import dev.fanout.internal.store.DeclarationChanges;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.ParkedSelections;
 import dev.fanout.internal.topology.ChildValidator;
 import dev.fanout.internal.topology.DeclarationMapper;
 import dev.fanout.internal.topology.StreamTreeValidator;
 import dev.fanout.internal.topology.StrictOrderValidator;
 import dev.fanout.internal.topology.UpstreamChain;
-import dev.fanout.spi.Attachments;
-import dev.fanout.spi.Attachments.Stored;
-import dev.fanout.spi.DeclarationChanges;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Parked.Wish;
-import dev.fanout.spi.internal.ParkedSelections;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -206,17 +206,17 @@ public final class DefaultChildren<T> implements Children<T> {
 
     @Override
     public long requeue(String child) {
-        return request(child, Optional.empty(), Wish.REQUEUE);
+        return request(child, Optional.empty(), Action.REQUEUE);
     }
 
     @Override
     public boolean requeue(String child, EntityRef entity) {
-        return request(child, Optional.of(Objects.requireNonNull(entity, "entity")), Wish.REQUEUE) > 0;
+        return request(child, Optional.of(Objects.requireNonNull(entity, "entity")), Action.REQUEUE) > 0;
     }
 
     @Override
     public boolean discard(String child, EntityRef entity) {
-        return request(child, Optional.of(Objects.requireNonNull(entity, "entity")), Wish.DISCARD) > 0;
+        return request(child, Optional.of(Objects.requireNonNull(entity, "entity")), Action.DISCARD) > 0;
     }
 
     @Override
@@ -230,17 +230,17 @@ public final class DefaultChildren<T> implements Children<T> {
 
     @Override
     public long discard(String child) {
-        return request(child, Optional.empty(), Wish.DISCARD);
+        return request(child, Optional.empty(), Action.DISCARD);
     }
 
     @Override
     public long requeueByCause(String child, String cause) {
-        return requestByCause(child, causeKey(cause), Wish.REQUEUE);
+        return requestByCause(child, causeKey(cause), Action.REQUEUE);
     }
 
     @Override
     public long discardByCause(String child, String cause) {
-        return requestByCause(child, causeKey(cause), Wish.DISCARD);
+        return requestByCause(child, causeKey(cause), Action.DISCARD);
     }
 
     @Override
@@ -271,7 +271,7 @@ public final class DefaultChildren<T> implements Children<T> {
         Attachment attachment = attached(child);
         List<ParkedSelections.Selected> selected =
                 selections().select(attachment, key, null, until, ParkedSelections.UNBOUNDED);
-        long entities = selections().requestSelected(attachment, selected, Wish.REQUEUE);
+        long entities = selections().requestSelected(attachment, selected, Action.REQUEUE);
         engine.changed();
         return entities;
     }
@@ -302,13 +302,13 @@ public final class DefaultChildren<T> implements Children<T> {
         throw new UnsupportedOperationException("this store cannot search or select parked entities");
     }
 
-    private long requestByCause(String child, String key, Wish wish) {
+    private long requestByCause(String child, String key, Action wish) {
         long entities = engine.store().parked().requestByCause(attached(child), key, wish);
         engine.changed();
         return entities;
     }
 
-    private long request(String child, Optional<EntityRef> entity, Wish wish) {
+    private long request(String child, Optional<EntityRef> entity, Action wish) {
         long entities = engine.store().parked().request(attached(child), entity, wish);
         engine.changed();
         return entities;

@@ -20,15 +20,15 @@ import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.json.JsonbValidator;
 import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.store.Attachments;
+import dev.fanout.internal.store.BoundedUnparking;
+import dev.fanout.internal.store.Claims.InstanceQueue;
+import dev.fanout.internal.store.InstanceControls;
+import dev.fanout.internal.store.InstanceControls.Selection;
+import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Queues;
+import dev.fanout.internal.store.Queues.Registration;
 import dev.fanout.internal.topology.EngineConfig;
-import dev.fanout.spi.Attachments;
-import dev.fanout.spi.Claims.Line;
-import dev.fanout.spi.Parked.Wish;
-import dev.fanout.spi.Queues;
-import dev.fanout.spi.Queues.Registration;
-import dev.fanout.spi.internal.BoundedUnparking;
-import dev.fanout.spi.internal.InstanceControls;
-import dev.fanout.spi.internal.InstanceControls.Selection;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -162,17 +162,17 @@ public final class DefaultQueue implements Queue {
 
         @Override
         public long requeue() {
-            return unpark(Optional.empty(), Wish.REQUEUE);
+            return unpark(Optional.empty(), Action.REQUEUE);
         }
 
         @Override
         public boolean requeue(EntityRef entity) {
-            return unpark(Optional.of(Objects.requireNonNull(entity, "entity")), Wish.REQUEUE) > 0;
+            return unpark(Optional.of(Objects.requireNonNull(entity, "entity")), Action.REQUEUE) > 0;
         }
 
         @Override
         public boolean discard(EntityRef entity) {
-            return unpark(Optional.of(Objects.requireNonNull(entity, "entity")), Wish.DISCARD) > 0;
+            return unpark(Optional.of(Objects.requireNonNull(entity, "entity")), Action.DISCARD) > 0;
         }
 
         @Override
@@ -198,7 +198,7 @@ public final class DefaultQueue implements Queue {
             return entities;
         }
 
-        private long unpark(Optional<EntityRef> entity, Wish wish) {
+        private long unpark(Optional<EntityRef> entity, Action wish) {
             long entities = queues().blocks().unpark(name, instance.tenant(), instance.id(), entity, wish);
             if (entities == 0) {
                 requireKnown();
@@ -351,9 +351,9 @@ public final class DefaultQueue implements Queue {
         return control(tenant, instance, line -> controls().retryNow(line.no())).orElse(0L);
     }
 
-    private <R> Optional<R> control(String tenant, String instance, Function<Line, R> change) {
+    private <R> Optional<R> control(String tenant, String instance, Function<InstanceQueue, R> change) {
         InstanceSpec named = named(tenant, instance);
-        Optional<Line> line = engine.requireOpen().claims().line(name, named.tenant(), named.id());
+        Optional<InstanceQueue> line = engine.requireOpen().claims().line(name, named.tenant(), named.id());
         checkKnown(line.stream().toList());
         Optional<R> result = line.map(change);
         line.ifPresent(itemClaimer()::changed);

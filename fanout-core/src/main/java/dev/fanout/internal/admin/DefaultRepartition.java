@@ -10,11 +10,11 @@ import dev.fanout.StreamSpec;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.Queues;
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.Queues;
+import dev.fanout.internal.store.Store;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -118,7 +118,7 @@ public final class DefaultRepartition implements Repartition {
 
     private long recordsLeft(Layout layout) {
         int first = layout.stream(stream).map(one -> one.currentSet().first()).orElse(0);
-        return engine.requireOpen().distances().read().places().stream()
+        return engine.requireOpen().lag().read().places().stream()
                 .filter(place -> place.stream().equals(stream) && place.partition() < first)
                 .mapToLong(place -> place.head() - place.cursor().position())
                 .sum();

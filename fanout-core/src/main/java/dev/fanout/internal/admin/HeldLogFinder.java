@@ -5,11 +5,11 @@ import static dev.fanout.internal.admin.ProblemText.count;
 import static dev.fanout.internal.admin.ProblemText.duration;
 
 import dev.fanout.Status.Problem;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Retention;
-import dev.fanout.spi.Retention.Holder;
-import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Retention;
+import dev.fanout.internal.store.Retention.Holder;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -3,9 +3,9 @@ package dev.fanout.internal.admin;
 
 import dev.fanout.Children.ParkedPage;
 import dev.fanout.ParkedEntity;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Parked;
-import dev.fanout.spi.Parked.Position;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Parked;
+import dev.fanout.internal.store.Parked.Position;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.admin;
 
-import static dev.fanout.spi.internal.ParkedSelections.UNBOUNDED;
+import static dev.fanout.internal.store.ParkedSelections.UNBOUNDED;
 
 import dev.fanout.Children.ParkedReview;
 import dev.fanout.EntityRef;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Parked.Wish;
-import dev.fanout.spi.internal.ParkedSelections;
-import dev.fanout.spi.internal.ParkedSelections.Selected;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.ParkedSelections;
+import dev.fanout.internal.store.ParkedSelections.Selected;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -56,7 +56,7 @@ record ParkedReviews(
         }
         List<Selected> selected = selections.select(attachment, causeKey, entity, time(parts, 1), time(parts, 3));
         return digest(selected).equals(parts.group(5))
-                ? OptionalLong.of(selections.requestSelected(attachment, selected, Wish.DISCARD))
+                ? OptionalLong.of(selections.requestSelected(attachment, selected, Action.DISCARD))
                 : OptionalLong.empty();
     }
 

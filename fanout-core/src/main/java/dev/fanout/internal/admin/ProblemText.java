@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.admin;
 
-import static dev.fanout.spi.internal.RemedyText.tenantOption;
-import static dev.fanout.spi.internal.RemedyText.word;
+import static dev.fanout.internal.problem.RemedyText.tenantOption;
+import static dev.fanout.internal.problem.RemedyText.word;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Rate;
 import dev.fanout.RateLimits;
 import dev.fanout.Status;
-import dev.fanout.spi.internal.FailureFacts.FailedEvent;
+import dev.fanout.internal.store.FailureFacts.FailedEvent;
 import java.time.Duration;
 import java.util.Locale;
 

@@ -7,13 +7,13 @@ import dev.fanout.Status.State;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.lag.HandlerOutageStatusStore;
 import dev.fanout.internal.lag.LagMonitor;
+import dev.fanout.internal.store.Lag.Hosts;
+import dev.fanout.internal.store.Lag.Reading;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Leases.Survey;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.Store;
 import dev.fanout.internal.topology.EngineConfig;
-import dev.fanout.spi.Distances.Hosts;
-import dev.fanout.spi.Distances.Reading;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Leases.Survey;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.Store;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -70,14 +70,14 @@ final class StatusObserver {
 
     Status observe() {
         Platform platform = store.platform();
-        Reading first = store.distances().read();
+        Reading first = store.lag().read();
         Status status = markUnowned(monitor.classify(first, layout), first);
         long end = platform.nanoTime() + window.toNanos();
         boolean undecided = hasNodes;
         while (undecided && !Thread.currentThread().isInterrupted()) {
             platform.await(new CompletableFuture<>(), INTERVAL);
             boolean isLast = platform.nanoTime() - end >= 0;
-            Reading reading = engine.requireOpen().distances().read();
+            Reading reading = engine.requireOpen().lag().read();
             status = markUnowned(monitor.classify(reading, layout), reading);
             undecided = !isLast && (monitor.awaitsHeartbeat() || awaitsLag(status));
         }

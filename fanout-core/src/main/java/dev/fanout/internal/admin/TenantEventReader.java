@@ -6,8 +6,8 @@ import dev.fanout.FanoutException;
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec.Partitioner;
 import dev.fanout.internal.engine.Engine;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Store;
 import java.util.ArrayList;
 import java.util.List;
 

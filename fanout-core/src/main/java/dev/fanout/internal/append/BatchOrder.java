@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.append;
 
-import dev.fanout.spi.Appends.EntityAppend;
-import dev.fanout.spi.Appends.Result;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.OrderedBatches;
+import dev.fanout.internal.store.Appends.EntityAppend;
+import dev.fanout.internal.store.Appends.Result;
+import dev.fanout.internal.store.OrderedBatches;
+import dev.fanout.internal.store.Store;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -4,15 +4,15 @@ package dev.fanout.internal.append;
 import dev.fanout.Append;
 import dev.fanout.Status.Problem;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.problem.RemedyText;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.Throwables;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.AcceptedLosses;
-import dev.fanout.spi.internal.Inclusions;
-import dev.fanout.spi.internal.ProblemKind;
-import dev.fanout.spi.internal.RemedyText;
-import dev.fanout.spi.internal.StoredCauses;
+import dev.fanout.internal.store.AcceptedLosses;
+import dev.fanout.internal.store.Inclusions;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.StoredCauses;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -84,7 +84,7 @@ public final class OutdatedRoutes {
         AcceptedLosses losses = store.extension(AcceptedLosses.class).orElse(null);
         if (losses == null
                 || (!losses.acceptsUnrouted(missed.no(), type) && !extendReport(losses, missed, type, others))) {
-            store.distances().report(problem(store, missed, type, others), ProblemKind.UNTIL_RESOLVED);
+            store.lag().report(problem(store, missed, type, others), ProblemKind.UNTIL_RESOLVED);
         }
     }
 

@@ -3,7 +3,7 @@ package dev.fanout.internal.append;
 
 import dev.fanout.EntityRef;
 import dev.fanout.StreamSpec.Partitioner;
-import dev.fanout.spi.Layout;
+import dev.fanout.internal.store.Layout;
 
 /** Assigns entities to partitions. Uses only tenant, type and id, so an entity has one partition in each set. */
 public final class PartitionFunction {

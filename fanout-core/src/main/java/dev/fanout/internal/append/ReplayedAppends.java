@@ -3,8 +3,8 @@ package dev.fanout.internal.append;
 
 import dev.fanout.Append;
 import dev.fanout.Appended;
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.internal.HandlerCall;
+import dev.fanout.internal.bridge.HandlerCall;
+import dev.fanout.internal.store.Appends;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Function;

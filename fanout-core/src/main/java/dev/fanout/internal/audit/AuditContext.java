@@ -2,10 +2,10 @@
 package dev.fanout.internal.audit;
 
 import dev.fanout.internal.runtime.CallWatchdog;
+import dev.fanout.internal.store.AuditRecords;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Store;
 import dev.fanout.internal.topology.EngineConfig;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.AuditRecords;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;

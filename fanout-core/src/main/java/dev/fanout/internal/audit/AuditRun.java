@@ -3,8 +3,8 @@ package dev.fanout.internal.audit;
 
 import dev.fanout.AuditedStore;
 import dev.fanout.internal.runtime.FailureText;
-import dev.fanout.spi.Causes;
-import dev.fanout.spi.FencedException;
+import dev.fanout.internal.store.Causes;
+import dev.fanout.internal.store.FencedException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

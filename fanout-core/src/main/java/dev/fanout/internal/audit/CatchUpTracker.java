@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.audit;
 
-import dev.fanout.spi.Distances;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.internal.store.Lag;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -67,7 +67,7 @@ final class CatchUpTracker {
             stageStart = before;
             stage = 0;
         }
-        Distances.Reading reading = context.store().distances().read();
+        Lag.Reading reading = context.store().lag().read();
         while (isPublished(reading, before) && isExamined(reading)) {
             heads = null;
             stageStart = context.now();
@@ -79,7 +79,7 @@ final class CatchUpTracker {
         }
     }
 
-    private boolean isPublished(Distances.Reading reading, long readAt) {
+    private boolean isPublished(Lag.Reading reading, long readAt) {
         if (heads != null) {
             return true;
         }
@@ -90,21 +90,20 @@ final class CatchUpTracker {
                 .filter(one -> one.lane() == lane)
                 .allMatch(one -> one.waiting() == 0 || one.age().toNanos() < readAt - stageStart);
         if (published) {
-            heads = places(reading).stream()
-                    .collect(Collectors.toMap(Distances.Place::partition, Distances.Place::head));
+            heads = places(reading).stream().collect(Collectors.toMap(Lag.Place::partition, Lag.Place::head));
         }
         return published;
     }
 
-    private boolean isExamined(Distances.Reading reading) {
+    private boolean isExamined(Lag.Reading reading) {
         Map<Integer, Long> goal = Objects.requireNonNull(heads);
-        List<Distances.Place> places = places(reading);
+        List<Lag.Place> places = places(reading);
         return !places.isEmpty()
                 && places.stream()
                         .allMatch(place -> place.cursor().position() >= goal.getOrDefault(place.partition(), 0L));
     }
 
-    private List<Distances.Place> places(Distances.Reading reading) {
+    private List<Lag.Place> places(Lag.Reading reading) {
         String child = target.path().get(stage).child();
         return reading.places().stream()
                 .filter(place -> place.child().equals(child))

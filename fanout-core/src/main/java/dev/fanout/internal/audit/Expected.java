@@ -2,7 +2,7 @@
 package dev.fanout.internal.audit;
 
 import dev.fanout.Event;
-import dev.fanout.spi.internal.AuditRecords.EntityState;
+import dev.fanout.internal.store.AuditRecords.EntityState;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -3,9 +3,9 @@ package dev.fanout.internal.audit;
 
 import dev.fanout.Audit;
 import dev.fanout.AuditedStore;
-import dev.fanout.spi.internal.AuditRecords.Counts;
-import dev.fanout.spi.internal.AuditRecords.Phase;
-import dev.fanout.spi.internal.AuditRecords.Progress;
+import dev.fanout.internal.store.AuditRecords.Counts;
+import dev.fanout.internal.store.AuditRecords.Phase;
+import dev.fanout.internal.store.AuditRecords.Progress;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;

@@ -3,10 +3,10 @@ package dev.fanout.internal.audit;
 
 import dev.fanout.AuditSource;
 import dev.fanout.EntityRef;
-import dev.fanout.spi.Distances;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.Lag;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -108,7 +108,7 @@ final class RecentChanges {
                         context.store().cursors().cursor(child, partition).position());
             }
         } else {
-            for (Distances.Place place : context.store().distances().read().places()) {
+            for (Lag.Place place : context.store().lag().read().places()) {
                 if (place.child().equals(child.child())) {
                     positions.put(place.partition(), place.cursor().position());
                 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.audit;
 
-import dev.fanout.spi.internal.AuditRecords.Counts;
-import dev.fanout.spi.internal.AuditRecords.Phase;
+import dev.fanout.internal.store.AuditRecords.Counts;
+import dev.fanout.internal.store.AuditRecords.Phase;
 import org.jspecify.annotations.Nullable;
 
 /** Consecutive pages of a pass. The checkpoint passes them once their suspects are judged. */

@@ -4,7 +4,7 @@ package dev.fanout.internal.audit;
 import dev.fanout.AuditSource;
 import dev.fanout.AuditedStore;
 import dev.fanout.EntityRef;
-import dev.fanout.spi.Leases;
+import dev.fanout.internal.store.Leases;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.audit;
 
+import dev.fanout.internal.store.AuditRecords.Scope;
+import dev.fanout.internal.store.Inclusions;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.internal.topology.UpstreamChain;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.internal.AuditRecords.Scope;
-import dev.fanout.spi.internal.Inclusions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

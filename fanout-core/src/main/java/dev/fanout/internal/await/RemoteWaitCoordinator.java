@@ -3,9 +3,9 @@ package dev.fanout.internal.await;
 
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.await.WaiterRegistry.Wait;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.Wakes;
-import dev.fanout.spi.Wakes.Awaited;
+import dev.fanout.internal.store.Notifications;
+import dev.fanout.internal.store.Notifications.Awaited;
+import dev.fanout.internal.store.Platform;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -34,13 +34,13 @@ public final class RemoteWaitCoordinator {
     static final Duration WATCH_TTL = REQUEST_INTERVAL.multipliedBy(3);
 
     private final WaiterRegistry waiterRegistry;
-    private final Wakes wakes;
+    private final Notifications wakes;
     private final Platform platform;
     private final Map<Awaited, Watch> watches = new HashMap<>();
 
     private record Watch(Wait begun, Platform.Timer end) {}
 
-    public RemoteWaitCoordinator(WaiterRegistry waiterRegistry, Wakes wakes, Platform platform) {
+    public RemoteWaitCoordinator(WaiterRegistry waiterRegistry, Notifications wakes, Platform platform) {
         this.waiterRegistry = waiterRegistry;
         this.wakes = wakes;
         this.platform = platform;

@@ -2,9 +2,9 @@
 package dev.fanout.internal.cluster;
 
 import dev.fanout.Event;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.internal.Promotions.Evidence;
-import dev.fanout.spi.internal.Promotions.Read;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Promotions.Evidence;
+import dev.fanout.internal.store.Promotions.Read;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -2,7 +2,7 @@
 package dev.fanout.internal.cluster;
 
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.spi.Layout;
+import dev.fanout.internal.store.Layout;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.TreeSet;

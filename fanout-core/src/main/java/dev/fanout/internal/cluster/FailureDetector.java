@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cluster;
 
+import dev.fanout.internal.store.Leases.Node;
 import dev.fanout.internal.topology.Announcements;
-import dev.fanout.spi.Leases.Node;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -5,23 +5,23 @@ import dev.fanout.ChildSpec;
 import dev.fanout.Event;
 import dev.fanout.Settings;
 import dev.fanout.Status.Problem;
+import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.runtime.AwaitedEventException;
 import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.store.AttachmentKeys.Notes;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.FilterHistories;
+import dev.fanout.internal.store.FilterHistories.FilterHistory;
+import dev.fanout.internal.store.FilterHistories.Rejections;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Leases.Node;
+import dev.fanout.internal.store.Leases.Survey;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.Store;
 import dev.fanout.internal.topology.Announcements;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.DeclaredFilter;
 import dev.fanout.internal.topology.RejectionGuard;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Leases.Node;
-import dev.fanout.spi.Leases.Survey;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.AttachmentKeys.Notes;
-import dev.fanout.spi.internal.FilterHistories;
-import dev.fanout.spi.internal.FilterHistories.FilterHistory;
-import dev.fanout.spi.internal.FilterHistories.Rejections;
-import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -434,7 +434,7 @@ public final class FilterRollout {
                                 + "', and its handler has missed some",
                         "Rename the handler in that service, and check its effects. Then run `fanout resolve filter_rollout "
                                 + child + "`, which accepts the missed events.");
-                store.distances().report(problem, ProblemKind.UNTIL_RESOLVED);
+                store.lag().report(problem, ProblemKind.UNTIL_RESOLVED);
             }
             update(added, Set.of(), own);
         }
@@ -487,7 +487,7 @@ public final class FilterRollout {
                         .filter(attachment -> !attachment.isCopy() || hasHadOwner(attachment, survey))
                         .forEach(attachment -> source.markIncomplete(attachment.no()));
                 update(Set.of(), due, own);
-                store.distances().resolve(ProblemKind.FILTER_ROLLOUT.id(), child);
+                store.lag().resolve(ProblemKind.FILTER_ROLLOUT.id(), child);
                 LOG.warn(
                         "child={} is marked as in need of a rebuild: nodes with another filter have passed events that this"
                                 + " node's filter accepts",

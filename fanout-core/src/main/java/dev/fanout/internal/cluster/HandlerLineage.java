@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cluster;
 
+import dev.fanout.internal.store.AttachmentKeys.Notes;
 import dev.fanout.internal.topology.DeclaredFilter;
 import dev.fanout.internal.topology.Filters;
-import dev.fanout.spi.internal.AttachmentKeys.Notes;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;

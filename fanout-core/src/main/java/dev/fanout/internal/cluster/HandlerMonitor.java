@@ -4,17 +4,17 @@ package dev.fanout.internal.cluster;
 import dev.fanout.ChildSpec;
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.append.OutdatedRoutes;
+import dev.fanout.internal.bridge.HandlerDeclarations.Handler;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Leases.Node;
+import dev.fanout.internal.store.Leases.Survey;
+import dev.fanout.internal.store.Store;
 import dev.fanout.internal.topology.Announcements;
 import dev.fanout.internal.topology.DeclaredFilter;
 import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.internal.topology.Filters;
 import dev.fanout.internal.topology.HandlerOrigin;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Leases.Node;
-import dev.fanout.spi.Leases.Survey;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.ProblemKind;
-import dev.fanout.spi.internal.engine.HandlerDeclarations.Handler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -116,9 +116,9 @@ public final class HandlerMonitor {
         });
         reported.stream()
                 .filter(old -> !found.contains(old))
-                .forEach(old -> store.distances().resolve(old.kind(), old.subject()));
+                .forEach(old -> store.lag().resolve(old.kind(), old.subject()));
         reported = found;
-        found.forEach(problem -> store.distances().report(problem, validity));
+        found.forEach(problem -> store.lag().report(problem, validity));
         unrouted.onSurvey(survey);
     }
 

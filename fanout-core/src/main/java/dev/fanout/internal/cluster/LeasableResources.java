@@ -3,11 +3,11 @@ package dev.fanout.internal.cluster;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.internal.cluster.Reconciler.Job;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.internal.topology.Announcements;
 import dev.fanout.internal.topology.DeclarationMapper;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.StreamPartition;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cluster;
 
-import dev.fanout.spi.Leases.Node;
+import dev.fanout.internal.store.Leases.Node;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -2,9 +2,9 @@
 package dev.fanout.internal.cluster;
 
 import dev.fanout.ChildSpec;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Rebuilding;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Rebuilding;
+import dev.fanout.internal.store.StreamPartition;
 import org.jspecify.annotations.Nullable;
 
 /**

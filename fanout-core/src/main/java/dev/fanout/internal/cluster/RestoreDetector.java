@@ -3,8 +3,8 @@ package dev.fanout.internal.cluster;
 
 import dev.fanout.FanoutListener;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.spi.Attachments;
-import dev.fanout.spi.Leases.Incarnation;
+import dev.fanout.internal.store.Attachments;
+import dev.fanout.internal.store.Leases.Incarnation;
 
 /**
  * Detects that the database was restored to an earlier point, and reports it once. The first node to notice begins the

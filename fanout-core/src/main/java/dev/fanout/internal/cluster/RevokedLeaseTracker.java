@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cluster;
 
-import dev.fanout.spi.Leases.Held;
-import dev.fanout.spi.Leases.Node;
-import dev.fanout.spi.Leases.Survey;
+import dev.fanout.internal.store.Leases.Held;
+import dev.fanout.internal.store.Leases.Node;
+import dev.fanout.internal.store.Leases.Survey;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;

@@ -2,9 +2,9 @@
 package dev.fanout.internal.cluster;
 
 import dev.fanout.FanoutListener;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Leases.Node;
 import dev.fanout.internal.topology.Announcements;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Leases.Node;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;

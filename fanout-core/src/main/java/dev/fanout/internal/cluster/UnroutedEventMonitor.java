@@ -2,17 +2,17 @@
 package dev.fanout.internal.cluster;
 
 import dev.fanout.internal.append.OutdatedRoutes;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Leases.Survey;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.internal.AddedRoutes;
-import dev.fanout.spi.internal.AddedRoutes.Route;
-import dev.fanout.spi.internal.Inclusions;
-import dev.fanout.spi.internal.LogProbes;
-import dev.fanout.spi.internal.ParkedSelections;
-import dev.fanout.spi.internal.ProblemKind;
-import dev.fanout.spi.internal.engine.HandlerDeclarations.Handler;
+import dev.fanout.internal.bridge.HandlerDeclarations.Handler;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.store.AddedRoutes;
+import dev.fanout.internal.store.AddedRoutes.Route;
+import dev.fanout.internal.store.Inclusions;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Leases.Survey;
+import dev.fanout.internal.store.LogProbes;
+import dev.fanout.internal.store.ParkedSelections;
+import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.StreamPartition;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -120,8 +120,7 @@ final class UnroutedEventMonitor {
                     + "' in it. Publish the events again if the"
                     + " handler needs them, but note that every other handler then gets them twice."
                     + " Then run `fanout resolve events_not_routed " + name + "`.";
-            store.distances()
-                    .report(ProblemKind.EVENTS_NOT_ROUTED.problem(name, cause, remedy), ProblemKind.UNTIL_RESOLVED);
+            store.lag().report(ProblemKind.EVENTS_NOT_ROUTED.problem(name, cause, remedy), ProblemKind.UNTIL_RESOLVED);
         }
     }
 }

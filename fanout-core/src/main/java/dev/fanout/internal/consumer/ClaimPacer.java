@@ -2,7 +2,7 @@
 package dev.fanout.internal.consumer;
 
 import dev.fanout.internal.runtime.Backoff;
-import dev.fanout.spi.Platform;
+import dev.fanout.internal.store.Platform;
 import java.time.Duration;
 
 /** Decides how many first attempts one consumer claims at a time, and when it polls. Not thread-safe. */

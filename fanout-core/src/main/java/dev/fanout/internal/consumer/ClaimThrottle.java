@@ -3,9 +3,9 @@ package dev.fanout.internal.consumer;
 
 import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.internal.ratelimit.TokenBucket;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Claims.Line;
-import dev.fanout.spi.Platform;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Claims.InstanceQueue;
+import dev.fanout.internal.store.Platform;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,17 +28,17 @@ final class ClaimThrottle {
     private final RateLimiter limiter;
     private final DepthMonitor depths;
     private final Platform platform;
-    private final Consumer<Line> onPermits;
+    private final Consumer<InstanceQueue> onPermits;
     private final Set<Wake> wakes = ConcurrentHashMap.newKeySet();
 
     /** Claims items of some instances in the store. */
     @FunctionalInterface
     interface StoreClaim {
-        List<Claim> claim(List<Line> lines, int most, Duration lease);
+        List<Claim> claim(List<InstanceQueue> lines, int most, Duration lease);
     }
 
     /** Includes the bucket, because a changed rate replaces it and needs another timer. */
-    private record Wake(Line line, TokenBucket bucket) {}
+    private record Wake(InstanceQueue line, TokenBucket bucket) {}
 
     /** Creates the throttle of a queue. {@code onPermits} receives a skipped instance when it has permits again. */
     ClaimThrottle(
@@ -47,7 +47,7 @@ final class ClaimThrottle {
             RateLimiter limiter,
             DepthMonitor depths,
             Platform platform,
-            Consumer<Line> onPermits) {
+            Consumer<InstanceQueue> onPermits) {
         this.queue = queue;
         this.claimsCopies = claimsCopies;
         this.limiter = limiter;
@@ -62,18 +62,18 @@ final class ClaimThrottle {
     }
 
     /** Claims up to {@code most} items from the instances in turn, and skips those that have no permits. */
-    List<Claim> claim(List<Line> lines, int most, Duration lease, StoreClaim store) {
+    List<Claim> claim(List<InstanceQueue> lines, int most, Duration lease, StoreClaim store) {
         if (!isLimited()) {
             return store.claim(lines, most, lease);
         }
-        Map<Line, TokenBucket> buckets = new HashMap<>();
-        for (Line line : lines) {
+        Map<InstanceQueue, TokenBucket> buckets = new HashMap<>();
+        for (InstanceQueue line : lines) {
             TokenBucket bucket = limiter.instanceBucket(queue, line.tenant(), line.id(), claimsCopies);
             if (bucket != null) {
                 buckets.put(line, bucket);
             }
         }
-        List<Line> candidates = withoutEmpty(lines, buckets);
+        List<InstanceQueue> candidates = withoutEmpty(lines, buckets);
         List<Claim> claimed = new ArrayList<>();
         try {
             for (int from = 0, to; from < candidates.size() && claimed.size() < most; from = to) {
@@ -98,21 +98,22 @@ final class ClaimThrottle {
     }
 
     /** Drops the empty instances that would make a reservation. They would show as throttled, and waste the permits. */
-    private List<Line> withoutEmpty(List<Line> lines, Map<Line, TokenBucket> buckets) {
-        List<Line> reserving = lines.stream()
+    private List<InstanceQueue> withoutEmpty(List<InstanceQueue> lines, Map<InstanceQueue, TokenBucket> buckets) {
+        List<InstanceQueue> reserving = lines.stream()
                 .filter(line -> {
                     TokenBucket bucket = buckets.get(line);
                     return bucket != null && bucket.needsReservation();
                 })
                 .toList();
-        Set<Line> checked = Set.copyOf(reserving);
-        Set<Line> withItems = Set.copyOf(depths.withItems(reserving));
+        Set<InstanceQueue> checked = Set.copyOf(reserving);
+        Set<InstanceQueue> withItems = Set.copyOf(depths.withItems(reserving));
         return lines.stream()
                 .filter(line -> !checked.contains(line) || withItems.contains(line))
                 .toList();
     }
 
-    private List<Claim> claimLimited(Line line, TokenBucket bucket, int wanted, Duration lease, StoreClaim store) {
+    private List<Claim> claimLimited(
+            InstanceQueue line, TokenBucket bucket, int wanted, Duration lease, StoreClaim store) {
         int permits = bucket.take(wanted);
         if (permits == 0) {
             wakeLater(new Wake(line, bucket), bucket.waitTime());

@@ -4,8 +4,8 @@ package dev.fanout.internal.consumer;
 import dev.fanout.Event;
 import dev.fanout.FanoutException;
 import dev.fanout.Queue.Item;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Claims.Line;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Claims.InstanceQueue;
 
 /**
  * A claimed item, with the identifiers that the store needs to settle it.
@@ -13,7 +13,7 @@ import dev.fanout.spi.Claims.Line;
  * @param queue the name of the queue that it was claimed from
  * @param line the instance queue
  */
-record ClaimedItem(String queue, Line line, Claim claim, Event event) implements Item {
+record ClaimedItem(String queue, InstanceQueue line, Claim claim, Event event) implements Item {
 
     @Override
     public String tenant() {

@@ -4,8 +4,8 @@ package dev.fanout.internal.consumer;
 import dev.fanout.Event;
 import dev.fanout.Queue.Dead;
 import dev.fanout.internal.log.QueueItemEventCache;
-import dev.fanout.spi.Claims;
-import dev.fanout.spi.Claims.Line;
+import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.Claims.InstanceQueue;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -22,7 +22,7 @@ public final class DeadItems {
     private final Claims claims;
     private final QueueItemEventCache itemEventCache;
     private final DepthMonitor depths;
-    private final Consumer<Line> changed;
+    private final Consumer<InstanceQueue> changed;
 
     /** {@code changed} receives each instance whose items have become claimable. */
     DeadItems(
@@ -30,7 +30,7 @@ public final class DeadItems {
             Claims claims,
             QueueItemEventCache itemEventCache,
             DepthMonitor depths,
-            Consumer<Line> changed) {
+            Consumer<InstanceQueue> changed) {
         this.queue = queue;
         this.claims = claims;
         this.itemEventCache = itemEventCache;
@@ -40,7 +40,7 @@ public final class DeadItems {
 
     /** Requeues the items of an instance that became dead up to a time, and returns their number. */
     public long requeueUntil(String tenant, String instance, Instant until) {
-        Line line = claims.line(queue, tenant, instance).orElse(null);
+        InstanceQueue line = claims.line(queue, tenant, instance).orElse(null);
         if (line == null) {
             return 0;
         }
@@ -65,7 +65,7 @@ public final class DeadItems {
 
     /** Lists the dead items of an instance. */
     public List<Dead> list(String tenant, String instance, int limit) {
-        Optional<Line> line = claims.line(queue, tenant, instance);
+        Optional<InstanceQueue> line = claims.line(queue, tenant, instance);
         if (line.isEmpty()) {
             return List.of();
         }
@@ -85,7 +85,7 @@ public final class DeadItems {
 
     /** Requeues the dead items of an instance, and returns their number. */
     public long requeue(String tenant, String instance) {
-        Optional<Line> line = claims.line(queue, tenant, instance);
+        Optional<InstanceQueue> line = claims.line(queue, tenant, instance);
         long back = line.map(one -> claims.requeue(one.no(), Optional.empty())).orElse(0L);
         line.ifPresent(depths::requeued);
         line.ifPresent(changed);

@@ -10,17 +10,17 @@ import dev.fanout.Outcome;
 import dev.fanout.Queue;
 import dev.fanout.Settings;
 import dev.fanout.Status.Problem;
+import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Claims.Holding;
+import dev.fanout.internal.store.FilterHistories;
+import dev.fanout.internal.store.Leases.Node;
+import dev.fanout.internal.store.Queues.Registration;
+import dev.fanout.internal.store.Queues.Subscription;
+import dev.fanout.internal.store.Store;
 import dev.fanout.internal.topology.Announcements;
 import dev.fanout.internal.topology.Filters;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Claims.Holding;
-import dev.fanout.spi.Leases.Node;
-import dev.fanout.spi.Queues.Registration;
-import dev.fanout.spi.Queues.Subscription;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.FilterHistories;
-import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -518,7 +518,7 @@ final class DeclaredInstance {
                     queue,
                     "instance '" + spec.id() + "': " + cause,
                     remedy + ". Then run `fanout resolve " + kind.id() + " " + queue + "`.");
-            store.distances().report(problem, validity);
+            store.lag().report(problem, validity);
             reportedAt.put(kind, now);
         }
     }

@@ -6,10 +6,10 @@ import dev.fanout.Queue.Item;
 import dev.fanout.Settings;
 import dev.fanout.internal.log.QueueItemEventCache;
 import dev.fanout.internal.log.QueueItemEventCache.Found;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Claims.Holding;
-import dev.fanout.spi.Claims.Line;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Claims.Holding;
+import dev.fanout.internal.store.Claims.InstanceQueue;
+import dev.fanout.internal.store.LogRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +41,7 @@ final class ItemLoader {
     }
 
     /** Returns the items of claims that came with their events. If any is left out, it reads them all. */
-    List<Item> load(Line line, List<Claim> got, List<LogRecord> events) {
+    List<Item> load(InstanceQueue line, List<Claim> got, List<LogRecord> events) {
         itemEventCache.dropIfStale();
         return events.size() < got.size()
                 ? load(List.of(line), got)
@@ -52,12 +52,12 @@ final class ItemLoader {
     }
 
     /** Returns the items of some claims on the given instances. */
-    List<Item> load(List<Line> lines, List<Claim> got) {
+    List<Item> load(List<InstanceQueue> lines, List<Claim> got) {
         if (got.isEmpty()) {
             itemEventCache.dropIfStale();
             return List.of();
         }
-        Map<Long, Line> names = lines.stream().collect(Collectors.toMap(Line::no, line -> line));
+        Map<Long, InstanceQueue> names = lines.stream().collect(Collectors.toMap(InstanceQueue::no, line -> line));
         Found found = read(got, names);
         List<Item> items = new ArrayList<>();
         List<Claim> gone = new ArrayList<>();
@@ -65,7 +65,7 @@ final class ItemLoader {
         for (Claim claim : got) {
             QueueItemEventCache.EventKey eventKey = QueueItemEventCache.EventKey.of(claim);
             Event event = found.events().get(eventKey);
-            Line line = names.get(claim.line());
+            InstanceQueue line = names.get(claim.line());
             if (event != null && line != null) {
                 items.add(new ClaimedItem(queue, line, claim, event));
             } else {
@@ -92,7 +92,7 @@ final class ItemLoader {
     }
 
     /** Reads the events. On failure, releases the claims so that they need not wait for their lease to expire. */
-    private Found read(List<Claim> got, Map<Long, Line> lines) {
+    private Found read(List<Claim> got, Map<Long, InstanceQueue> lines) {
         try {
             return itemEventCache.of(queue, got);
         } catch (RuntimeException unread) {

@@ -9,14 +9,14 @@ import dev.fanout.Queue.Settled;
 import dev.fanout.Settings;
 import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.runtime.Backoff;
-import dev.fanout.spi.Claims;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Claims.Holding;
-import dev.fanout.spi.Claims.Line;
-import dev.fanout.spi.Queues;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.ItemRetries;
-import dev.fanout.spi.internal.ItemRetries.Requeued;
+import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Claims.Holding;
+import dev.fanout.internal.store.Claims.InstanceQueue;
+import dev.fanout.internal.store.ItemRetries;
+import dev.fanout.internal.store.ItemRetries.Requeued;
+import dev.fanout.internal.store.Queues;
+import dev.fanout.internal.store.Store;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -65,11 +65,11 @@ public final class ItemSettler {
     }
 
     /** Gives back claims that never became items. */
-    void releaseClaims(List<Claim> claimed, Map<Long, Line> lines, Holding how) {
+    void releaseClaims(List<Claim> claimed, Map<Long, InstanceQueue> lines, Holding how) {
         if (!claimed.isEmpty()) {
             claims.hold(claimed, how);
             for (Claim one : claimed) {
-                Line line = Objects.requireNonNull(lines.get(one.line()));
+                InstanceQueue line = Objects.requireNonNull(lines.get(one.line()));
                 instanceSelector.mayHaveMore(line);
                 settled(line);
             }
@@ -138,14 +138,14 @@ public final class ItemSettler {
                 : FailurePolicy.TRANSIENT_SCHEDULE.stream().skip(retry).findFirst();
     }
 
-    private boolean isFifo(Line line) {
+    private boolean isFifo(InstanceQueue line) {
         return queues.list(queue, line.tenant(), Integer.MAX_VALUE).stream()
                 .map(Queue.Instance::spec)
                 .anyMatch(spec -> spec.id().equals(line.id()) && spec.policy() == InstanceSpec.Policy.FIFO);
     }
 
     /** Stores that some instances have begun to fail, or that they work again. */
-    void markFailing(List<Line> lines, boolean fails) {
+    void markFailing(List<InstanceQueue> lines, boolean fails) {
         if (itemRetries != null && !lines.isEmpty()) {
             itemRetries.markFailing(Lines.numbers(lines), fails);
         }
@@ -179,7 +179,7 @@ public final class ItemSettler {
         return settled;
     }
 
-    private boolean settled(Line line) {
+    private boolean settled(InstanceQueue line) {
         depths.touched(line);
         return instanceSelector.settled(line);
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.consumer;
 
-import dev.fanout.spi.Claims.Line;
+import dev.fanout.internal.store.Claims.InstanceQueue;
 import java.util.List;
 
 /** Converts instance queues to the numbers by which the store addresses them. */
@@ -9,7 +9,7 @@ final class Lines {
 
     private Lines() {}
 
-    static List<Long> numbers(List<Line> lines) {
-        return lines.stream().map(Line::no).toList();
+    static List<Long> numbers(List<InstanceQueue> lines) {
+        return lines.stream().map(InstanceQueue::no).toList();
     }
 }

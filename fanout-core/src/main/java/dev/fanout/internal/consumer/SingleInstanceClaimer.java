@@ -3,8 +3,8 @@ package dev.fanout.internal.consumer;
 
 import dev.fanout.ConsumerSpec;
 import dev.fanout.Queue.Item;
-import dev.fanout.spi.Claims.Line;
-import dev.fanout.spi.internal.InstanceProbes.NextClaim;
+import dev.fanout.internal.store.Claims.InstanceQueue;
+import dev.fanout.internal.store.InstanceProbes.NextClaim;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +23,7 @@ final class SingleInstanceClaimer {
     private final OutcomeRecorder recorder;
 
     /** The instance of this step's round trip, or null if the step needs separate calls. */
-    private @Nullable Line line;
+    private @Nullable InstanceQueue line;
 
     /** The instance's limit as of the last round trip, or 0 if that was refused. */
     private int inFlightLimit;
@@ -59,7 +59,7 @@ final class SingleInstanceClaimer {
 
     /** Acknowledges and claims. An instance with a rate limit, or in any unusual state, needs separate calls. */
     List<Item> claim(ConsumerSpec spec, int most) {
-        Line named = Objects.requireNonNull(line);
+        InstanceQueue named = Objects.requireNonNull(line);
         boolean isRateLimited = itemClaimer.isRateLimited();
         if (isRateLimited) {
             inFlightLimit = 0;

@@ -2,9 +2,9 @@
 package dev.fanout.internal.consumer;
 
 import dev.fanout.EntityRef;
-import dev.fanout.spi.Claims.Line;
-import dev.fanout.spi.Queues;
-import dev.fanout.spi.Queues.Subscription;
+import dev.fanout.internal.store.Claims.InstanceQueue;
+import dev.fanout.internal.store.Queues;
+import dev.fanout.internal.store.Queues.Subscription;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -36,12 +36,13 @@ final class TenantCopies {
      *
      * @param generation that of {@link QueueItemEventCache}, which changes when a restore may have undone what was read
      */
-    List<Line> among(List<Line> lines, long generation) {
-        List<Line> named = lines.stream().filter(line -> line.id().equals(id)).toList();
+    List<InstanceQueue> among(List<InstanceQueue> lines, long generation) {
+        List<InstanceQueue> named =
+                lines.stream().filter(line -> line.id().equals(id)).toList();
         return named.stream().allMatch(TenantCopies::isDefault) ? named : marked(named, generation);
     }
 
-    private synchronized List<Line> marked(List<Line> lines, long generation) {
+    private synchronized List<InstanceQueue> marked(List<InstanceQueue> lines, long generation) {
         if (generation != knownGeneration) {
             knownGeneration = generation;
             knownChange = 0;
@@ -64,7 +65,7 @@ final class TenantCopies {
                 .toList();
     }
 
-    private static boolean isDefault(Line line) {
+    private static boolean isDefault(InstanceQueue line) {
         return line.tenant().equals(EntityRef.DEFAULT_TENANT);
     }
 }

@@ -5,8 +5,8 @@ import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Repartitioning;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Repartitioning;
 import java.time.Duration;
 
 /**

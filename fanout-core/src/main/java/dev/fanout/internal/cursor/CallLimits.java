@@ -9,7 +9,7 @@ import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.internal.ratelimit.TokenBucket;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.PoolLimiter;
-import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.internal.store.Layout.Attachment;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

@@ -4,7 +4,7 @@ package dev.fanout.internal.cursor;
 import dev.fanout.internal.await.WaiterRegistry;
 import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.spi.Platform;
+import dev.fanout.internal.store.Platform;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

@@ -3,13 +3,13 @@ package dev.fanout.internal.cursor;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.DeliveryContext;
+import dev.fanout.internal.bridge.PeriodicWork;
 import dev.fanout.internal.delivery.BatchDelivery;
 import dev.fanout.internal.failure.ChildHealth;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.topology.EntityOrder;
 import dev.fanout.internal.topology.RejectionGuard;
 import dev.fanout.internal.upcast.Upcasters;
-import dev.fanout.spi.internal.engine.PeriodicWork;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 

@@ -11,7 +11,7 @@ import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.internal.dispatch.Window;
 import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.spi.internal.CrashNotes;
+import dev.fanout.internal.store.CrashNotes;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;

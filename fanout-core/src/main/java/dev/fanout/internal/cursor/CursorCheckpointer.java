@@ -14,10 +14,10 @@ import dev.fanout.internal.log.PartitionReader;
 import dev.fanout.internal.runtime.BackgroundCall;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.LogRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +52,7 @@ final class CursorCheckpointer {
         BACKGROUND
     }
 
-    private record BackgroundWrite(CheckpointContent content, BackgroundCall<Advance> call) {}
+    private record BackgroundWrite(CheckpointContent content, BackgroundCall<Checkpoint> call) {}
 
     private final OwnedPartition partition;
     private final CommitMode mode;
@@ -155,7 +155,7 @@ final class CursorCheckpointer {
             return true;
         }
         background = null;
-        Advance checkpoint;
+        Checkpoint checkpoint;
         try {
             checkpoint = write.call().join();
         } catch (RuntimeException | Error failure) {
@@ -175,9 +175,9 @@ final class CursorCheckpointer {
         return content;
     }
 
-    private Advance write(CheckpointContent content) {
+    private Checkpoint write(CheckpointContent content) {
         List<LogRecord> ends = content.pageEnds();
-        Advance checkpoint =
+        Checkpoint checkpoint =
                 mode.checkpoint(content, cursor, log.findUndone(ends).or(() -> last(ends)));
         cursor.writeWithoutCaching(checkpoint);
         report(content, checkpoint);
@@ -205,19 +205,19 @@ final class CursorCheckpointer {
             long newest = call.slots().get(Math.max(0, outcomes.size() - 1)).version();
             Map<Long, Long> raised = outcomes.isEmpty() ? Map.of() : Map.of(entity, newest);
             Map<Long, Long> replaced = outcomes.isEmpty() ? Map.of() : Map.of(entity, window.gateBefore(call));
-            Advance gate = cursor.advance(same -> same, raised, replaced, Parking.NONE, List.of(), toVerify);
+            Checkpoint gate = cursor.advance(same -> same, raised, replaced, Parking.NONE, List.of(), toVerify);
             return new Commit(gate, stored -> window.acknowledge(call, outcomes, stored.gates()));
         };
     }
 
-    private void report(CheckpointContent content, Advance checkpoint) {
+    private void report(CheckpointContent content, Checkpoint checkpoint) {
         mode.afterCheckpoint(checkpoint);
         reporter.checkpointed(checkpoint, content.acknowledged());
         content.fallbacks()
                 .forEach(slot -> reporter.fellBack(slot.record().event(), String.valueOf(slot.fallbackCause())));
     }
 
-    private void saved(CheckpointContent content, Advance checkpoint) {
+    private void saved(CheckpointContent content, Checkpoint checkpoint) {
         cursor.written(checkpoint, content.gates());
         window.saved(content);
         if (!content.parking().blocked().isEmpty()) {

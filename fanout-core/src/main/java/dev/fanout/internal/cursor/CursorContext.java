@@ -12,7 +12,7 @@ import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.internal.runtime.LeaseGuard;
-import dev.fanout.spi.Platform;
+import dev.fanout.internal.store.Platform;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;

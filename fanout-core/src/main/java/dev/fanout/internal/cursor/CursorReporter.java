@@ -5,6 +5,8 @@ import dev.fanout.ChildSpec;
 import dev.fanout.Event;
 import dev.fanout.FailureKind;
 import dev.fanout.Outcome;
+import dev.fanout.internal.bridge.CallGrouping;
+import dev.fanout.internal.bridge.SharedTransaction;
 import dev.fanout.internal.cluster.UnknownEvent;
 import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.lag.HandlerTimes;
@@ -13,19 +15,17 @@ import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.HangListener;
 import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.store.Cursors.Blocked;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.FailureFacts.FailedEvent;
+import dev.fanout.internal.store.FailureFacts.Failure;
+import dev.fanout.internal.store.FailureFacts.Kind;
+import dev.fanout.internal.store.Lag.Failed;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.topology.LazyGenerationProjection;
 import dev.fanout.internal.topology.StrictOrderValidator;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Blocked;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Distances.Failed;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.internal.FailureFacts.FailedEvent;
-import dev.fanout.spi.internal.FailureFacts.Failure;
-import dev.fanout.spi.internal.FailureFacts.Kind;
-import dev.fanout.spi.internal.engine.CallGrouping;
-import dev.fanout.spi.internal.engine.SharedTransaction;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -93,7 +93,7 @@ public final class CursorReporter implements HangListener {
     }
 
     /** Reports a committed checkpoint. */
-    void checkpointed(Advance checkpoint, List<LogRecord> acknowledged) {
+    void checkpointed(Checkpoint checkpoint, List<LogRecord> acknowledged) {
         List<Event> events = acknowledged.stream().map(LogRecord::event).toList();
         node.waiterRegistry().applied(child, events);
         if (!events.isEmpty()) {

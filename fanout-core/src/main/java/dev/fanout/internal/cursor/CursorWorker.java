@@ -3,6 +3,7 @@ package dev.fanout.internal.cursor;
 
 import dev.fanout.FanoutException;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.bridge.PeriodicWork;
 import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.OwnedPartition;
 import dev.fanout.internal.log.LogCache;
@@ -12,12 +13,11 @@ import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerHandle;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.StaleStateException;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.internal.upcast.UnknownRevisionException;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.internal.engine.PeriodicWork;
 
 /**
  * Delivers one partition to one child. It runs the {@link DeliveryLoop} while it holds the lease, and recovers from
@@ -161,7 +161,7 @@ public final class CursorWorker implements Worker, LogCache.CacheReader {
             context.listener().fenced(name());
             context.leaseGuard().lost(partition.lease());
             return NextStep.ON_SIGNAL;
-        } catch (ForgottenException stateMismatch) {
+        } catch (StaleStateException stateMismatch) {
             context.listener().reloaded(name());
             invalidate();
             return NextStep.NOW;

@@ -4,7 +4,7 @@ package dev.fanout.internal.cursor;
 import dev.fanout.internal.delivery.BatchDelivery;
 import dev.fanout.internal.dispatch.Window;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.spi.UnreadableException;
+import dev.fanout.internal.store.UnreadableException;
 import java.time.Duration;
 
 /**

@@ -2,9 +2,9 @@
 package dev.fanout.internal.cursor;
 
 import dev.fanout.Event;
-import dev.fanout.spi.Appends.Route;
-import dev.fanout.spi.Cursors.Forward;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.Appends.Route;
+import dev.fanout.internal.store.Cursors.Forward;
+import dev.fanout.internal.store.LogRecord;
 import java.util.List;
 import java.util.function.Function;
 

@@ -10,13 +10,13 @@ import dev.fanout.internal.dispatch.Call;
 import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.internal.dispatch.Window;
 import dev.fanout.internal.failure.RetryTracker;
+import dev.fanout.internal.problem.IncompleteRebuilds;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Store;
 import dev.fanout.internal.topology.EntityOrder;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.IncompleteRebuilds;
-import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -102,9 +102,9 @@ public final class OrderMonitor {
         Set<String> subjects = names.flatMap(name -> IntStream.rangeClosed(firstGeneration, lastGeneration)
                         .mapToObj(generation -> IncompleteRebuilds.subject(name, generation)))
                 .collect(Collectors.toSet());
-        store.distances().read().problems().stream()
+        store.lag().read().problems().stream()
                 .filter(problem -> ProblemKind.ORDER_BROKEN.is(problem) && subjects.contains(problem.subject()))
-                .forEach(problem -> store.distances().resolve(problem.kind(), problem.subject()));
+                .forEach(problem -> store.lag().resolve(problem.kind(), problem.subject()));
     }
 
     /** Records an event that waits for a retry or is parked, while others continue. */
@@ -115,7 +115,7 @@ public final class OrderMonitor {
                 behind.remove(behind.keySet().iterator().next());
             }
             reported.remove(entity);
-            long position = record.position() < Aside.OF_HISTORY ? record.position() : -1;
+            long position = record.position() < ParkedRecord.OF_HISTORY ? record.position() : -1;
             behind.put(
                     entity, new Behind(entity, record.entityNo(), record.event().version(), position, parked));
         }
@@ -153,7 +153,7 @@ public final class OrderMonitor {
         LogRecord first = call.slots().get(0).record();
         if (warning == null
                 && partition.readsHistory()
-                && first.position() >= Aside.OF_HISTORY
+                && first.position() >= ParkedRecord.OF_HISTORY
                 && window.typesAccepted().areSeveral()
                 && order.get().joins(true)) {
             warning = problem(
@@ -251,7 +251,7 @@ public final class OrderMonitor {
 
     /** Stores the warning for a cause that no single call shows. */
     public static void report(Store<?> store, Attachment attachment, String cause) {
-        store.distances().report(problem(attachment, cause), ProblemKind.UNTIL_RESOLVED);
+        store.lag().report(problem(attachment, cause), ProblemKind.UNTIL_RESOLVED);
     }
 
     private static Problem problem(Attachment attachment, String cause) {

@@ -12,7 +12,7 @@ import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.LogRecord;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -2,6 +2,8 @@
 package dev.fanout.internal.cursor;
 
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.bridge.PeriodicWork;
+import dev.fanout.internal.bridge.PeriodicWork.Batch;
 import dev.fanout.internal.delivery.OwnedPartition;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.CallWatchdog;
@@ -9,9 +11,7 @@ import dev.fanout.internal.runtime.ForwardingWorker;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
-import dev.fanout.spi.internal.PendingChanges;
-import dev.fanout.spi.internal.engine.PeriodicWork;
-import dev.fanout.spi.internal.engine.PeriodicWork.Batch;
+import dev.fanout.internal.store.PendingChanges;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;

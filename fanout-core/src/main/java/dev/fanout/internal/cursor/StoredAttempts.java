@@ -3,11 +3,11 @@ package dev.fanout.internal.cursor;
 
 import dev.fanout.internal.delivery.OwnedPartition;
 import dev.fanout.internal.dispatch.Slot;
-import dev.fanout.spi.Parked.Request;
-import dev.fanout.spi.Parked.Wish;
-import dev.fanout.spi.internal.AttemptLimit;
-import dev.fanout.spi.internal.EventAttempts;
-import dev.fanout.spi.internal.EventAttempts.Count;
+import dev.fanout.internal.store.AttemptLimit;
+import dev.fanout.internal.store.EventAttempts;
+import dev.fanout.internal.store.EventAttempts.Count;
+import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Parked.Request;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
@@ -81,7 +81,7 @@ final class StoredAttempts {
     /** Reads the count of a request's entity. */
     Optional<Count> read(Request request) {
         // A discard can stop short of the failed event, which then MUST keep its count.
-        if (request.wish() != Wish.REQUEUE && !limit.isDeclared()) {
+        if (request.wish() != Action.REQUEUE && !limit.isDeclared()) {
             return Optional.empty();
         }
         if (store == null) {

@@ -15,11 +15,11 @@ import dev.fanout.internal.failure.RetryTracker;
 import dev.fanout.internal.log.PartitionReader;
 import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Log;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Parked;
-import dev.fanout.spi.UnreadableException;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Parked;
+import dev.fanout.internal.store.UnreadableException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -143,7 +143,7 @@ final class WindowReader {
     /** Returns whether an ordered child's parked event could pass unread records, as it can after a restart at the cursor. */
     boolean mustReadUpTo(long position) {
         return dispatcher.target().ordered()
-                && position < Aside.OF_HISTORY
+                && position < ParkedRecord.OF_HISTORY
                 && position > Math.max(front, cursor.position());
     }
 
@@ -336,7 +336,7 @@ final class WindowReader {
             limit = (int) Math.max(1, Math.min(limit, window.freeRecords(1)));
             bytes = (int) Math.max(1, Math.min(bytes, window.freeBytes(1)));
         }
-        Log.Slab read = log.read(front, limit, bytes);
+        Log.Batch read = log.read(front, limit, bytes);
         List<LogRecord> page = read.records();
         if (page.isEmpty()) {
             lastWasFull = false;

@@ -7,12 +7,12 @@ import dev.fanout.Outcome;
 import dev.fanout.internal.runtime.AwaitedEventException;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.runtime.DeferredEventException;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.topology.RejectionGuard;
 import dev.fanout.internal.upcast.UnknownRevisionException;
 import dev.fanout.internal.upcast.Upcasters;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.LogRecord;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -196,6 +196,6 @@ public record ChildFilterRunner(
     }
 
     private static boolean isLeftByRebuild(LogRecord record) {
-        return record.position() >= Aside.OF_HISTORY;
+        return record.position() >= ParkedRecord.OF_HISTORY;
     }
 }

@@ -3,16 +3,16 @@ package dev.fanout.internal.delivery;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.Filter;
+import dev.fanout.internal.store.Cursors.Gate;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.ErasureEvidence.OfChild;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Store;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.topology.DeclaredFilter;
 import dev.fanout.internal.topology.ErasedTypeMatcher;
 import dev.fanout.internal.upcast.Upcasters;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Gate;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.ErasureEvidence.OfChild;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -150,7 +150,7 @@ public final class ChildTombstoneRouter {
     /** Records that the filter has accepted a record, which the child may receive from now on. */
     void accepted(LogRecord record) {
         boolean isPrecaution = record.event().erased() && declinable.containsKey(record.entityNo());
-        if (!isQueue && !isPrecaution && record.position() < Aside.OF_HISTORY) {
+        if (!isQueue && !isPrecaution && record.position() < ParkedRecord.OF_HISTORY) {
             hasAccepted = true;
             accepted.merge(record.entityNo(), record.position(), Math::max);
         }

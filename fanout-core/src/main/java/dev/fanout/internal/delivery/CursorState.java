@@ -2,20 +2,20 @@
 package dev.fanout.internal.delivery;
 
 import dev.fanout.FanoutException;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Blocked;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Forward;
-import dev.fanout.spi.Cursors.Freed;
-import dev.fanout.spi.Cursors.Gate;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.internal.GateCommits;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Cursors.Blocked;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.Forward;
+import dev.fanout.internal.store.Cursors.Freed;
+import dev.fanout.internal.store.Cursors.Gate;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.GateCommits;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.LogRecord;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -70,9 +70,9 @@ public final class CursorState {
 
     /**
      * Builds a write from the current cursor to another. The cursor must already be loaded: a transactional delivery calls
-     * this while it holds a connection, and the pool may never supply another. {@link Advance} describes the parameters.
+     * this while it holds a connection, and the pool may never supply another. {@link Checkpoint} describes the parameters.
      */
-    public Advance advance(
+    public Checkpoint advance(
             UnaryOperator<Cursor> to,
             Map<Long, Long> newer,
             Map<Long, Long> replaced,
@@ -80,7 +80,7 @@ public final class CursorState {
             List<Forward> forwarded,
             Optional<LogRecord> last) {
         Cursor from = cursor();
-        return new Advance(
+        return new Checkpoint(
                 owned.lease(),
                 attachment,
                 partition(),
@@ -99,13 +99,13 @@ public final class CursorState {
     }
 
     /** Builds a checkpoint that does not move the cursor, to fence other writes. */
-    public Advance emptyCheckpoint() {
+    public Checkpoint emptyCheckpoint() {
         UnaryOperator<Cursor> inPlace = from -> from.next(from.position(), Counts.NONE);
         return advance(inPlace, Map.of(), Map.of(), Parking.NONE, List.of(), Optional.empty());
     }
 
     /** Writes a checkpoint and updates the cached state. */
-    public void write(Advance checkpoint) {
+    public void write(Checkpoint checkpoint) {
         writeWithoutCaching(checkpoint);
         written(checkpoint, checkpoint.gates());
     }
@@ -114,7 +114,7 @@ public final class CursorState {
      * Writes a checkpoint without updating the cached state. If it is fenced because the attachment has ended, records
      * the delivered versions for the succeeding attachment.
      */
-    public void writeWithoutCaching(Advance checkpoint) {
+    public void writeWithoutCaching(Checkpoint checkpoint) {
         try {
             cursors.advance(checkpoint);
         } catch (FencedException stale) {
@@ -131,13 +131,13 @@ public final class CursorState {
     }
 
     /** Updates the cached state with a committed checkpoint, and with the versions that were applied since the last one. */
-    public void written(Advance checkpoint, Map<Long, Long> applied) {
+    public void written(Checkpoint checkpoint, Map<Long, Long> applied) {
         at = checkpoint.to();
         position = checkpoint.to().position();
         gates.applied(applied);
         Parking parking = checkpoint.parking();
         gates.evict(parking.blocked().stream().map(Blocked::entityNo).toList());
-        gates.evict(parking.parked().stream().map(Aside::entityNo).toList());
+        gates.evict(parking.parked().stream().map(ParkedRecord::entityNo).toList());
         gates.evict(parking.freed().stream().map(Freed::entityNo).toList());
     }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.delivery;
 
-import dev.fanout.spi.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Counts;
 
 /** The processing state of a record. */
 public enum Disposition {

@@ -6,7 +6,7 @@ import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
-import dev.fanout.spi.internal.AttemptLimit;
+import dev.fanout.internal.store.AttemptLimit;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;

@@ -4,15 +4,15 @@ package dev.fanout.internal.delivery;
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
-import dev.fanout.spi.Attachments;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.AuditRecords;
-import dev.fanout.spi.internal.IncompleteRebuilds;
-import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.internal.problem.IncompleteRebuilds;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.store.Attachments;
+import dev.fanout.internal.store.AuditRecords;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Store;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -77,7 +77,7 @@ public final class ForeignVersionDetector {
 
     /** Ends the report of a generation that was emptied or dropped. */
     public static void resolve(Store<?> store, String child, int generation) {
-        store.distances().resolve(ProblemKind.FOREIGN_VERSION.id(), IncompleteRebuilds.subject(child, generation));
+        store.lag().resolve(ProblemKind.FOREIGN_VERSION.id(), IncompleteRebuilds.subject(child, generation));
     }
 
     /** Collects the version conflicts of one call, on its thread. */
@@ -219,7 +219,6 @@ public final class ForeignVersionDetector {
                 + (conflict.isSameVersion() ? "that version with other content" : conflict.stored());
         String remedy = "Check that no other database or child feeds this store, then run `fanout rebuild " + child
                 + "`. If the child was removed, run `fanout resolve foreign_version " + subject + "`.";
-        store.distances()
-                .report(ProblemKind.FOREIGN_VERSION.problem(subject, cause, remedy), ProblemKind.UNTIL_RESOLVED);
+        store.lag().report(ProblemKind.FOREIGN_VERSION.problem(subject, cause, remedy), ProblemKind.UNTIL_RESOLVED);
     }
 }

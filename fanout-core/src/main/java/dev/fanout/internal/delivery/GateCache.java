@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.delivery;
 
-import dev.fanout.spi.Cursors.Gate;
+import dev.fanout.internal.store.Cursors.Gate;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -44,7 +44,7 @@ final class GateCache {
      * Creates an empty cache that fits two batches.
      *
      * @param batchSize the maximum number of entities in a batch
-     * @param readBound reads {@link dev.fanout.spi.Cursors#gateBound}
+     * @param readBound reads {@link dev.fanout.internal.store.Cursors#gateBound}
      */
     GateCache(int batchSize, LongSupplier readBound) {
         this.readBound = readBound;

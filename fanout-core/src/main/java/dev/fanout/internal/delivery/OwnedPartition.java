@@ -6,11 +6,11 @@ import dev.fanout.Settings;
 import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.runtime.LeaseGuard;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Parked.Wish;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.Store;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +54,6 @@ public record OwnedPartition(
 
     /** Stores a request to redeliver a parked entity. */
     public void requeue(EntityRef entity) {
-        store.parked().request(attachment, Optional.of(entity), Wish.REQUEUE);
+        store.parked().request(attachment, Optional.of(entity), Action.REQUEUE);
     }
 }

@@ -5,13 +5,13 @@ import dev.fanout.DeliveryContext;
 import dev.fanout.Status.Problem;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.TransactionalProjection;
+import dev.fanout.internal.bridge.DeliveryTransaction;
+import dev.fanout.internal.bridge.SharedTransaction;
 import dev.fanout.internal.runtime.ContextCalls;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.internal.engine.DeliveryTransaction;
-import dev.fanout.spi.internal.engine.SharedTransaction;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.StaleStateException;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -77,7 +77,7 @@ public record TransactionalDelivery<T>(
                         child,
                         new DeliveryTransaction<>(
                                 work, invoker.timeout, serial, batch.slice()::mayStart, warning.get()));
-            } catch (StoreUnavailableException | FencedException | ForgottenException known) {
+            } catch (StoreUnavailableException | FencedException | StaleStateException known) {
                 throw known;
             } catch (RuntimeException failure) {
                 if (commit == null) {
@@ -94,7 +94,7 @@ public record TransactionalDelivery<T>(
             return committed || result.failure() != null ? result : DeliveryResult.NOT_CALLED;
         }
 
-        private @Nullable Advance apply(T tx, CommitBuilder commits) throws Exception {
+        private @Nullable Checkpoint apply(T tx, CommitBuilder commits) throws Exception {
             // The wait for the connection may have been long.
             if (!batch.slice().mayStart()) {
                 return null;
@@ -119,7 +119,7 @@ public record TransactionalDelivery<T>(
                 Commit withoutEvents = commits.build(List.of());
                 cursors.advance(withoutEvents.advance());
                 withoutEvents.onCommit().accept(withoutEvents.advance());
-            } catch (StoreUnavailableException | FencedException | ForgottenException known) {
+            } catch (StoreUnavailableException | FencedException | StaleStateException known) {
                 throw known;
             } catch (RuntimeException checkpointFailure) {
                 lateFailure.addSuppressed(checkpointFailure);

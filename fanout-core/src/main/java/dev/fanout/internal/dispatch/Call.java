@@ -3,7 +3,7 @@ package dev.fanout.internal.dispatch;
 
 import dev.fanout.Outcome;
 import dev.fanout.internal.runtime.AwaitedEventException;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.LogRecord;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -3,13 +3,13 @@ package dev.fanout.internal.dispatch;
 
 import dev.fanout.internal.delivery.CursorState;
 import dev.fanout.internal.delivery.Disposition;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Forward;
-import dev.fanout.spi.Cursors.Freed;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Forward;
+import dev.fanout.internal.store.Cursors.Freed;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.LogRecord;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -56,7 +56,7 @@ public final class CheckpointContent {
     CheckpointContent(
             long cursor, SettledRanges ahead, List<Slot> slots, Map<Long, EntityQueue> queues, Parking entities) {
         this.slots = slots;
-        List<Aside> parked = new ArrayList<>();
+        List<ParkedRecord> parked = new ArrayList<>();
         Map<Long, Long> released = new HashMap<>();
         for (Slot slot : slots) {
             LogRecord record = slot.record;
@@ -68,7 +68,7 @@ public final class CheckpointContent {
                     fallbacks.add(slot);
                 }
             } else if (slot.disposition == Disposition.PARKED) {
-                parked.add(Aside.of(record));
+                parked.add(ParkedRecord.of(record));
             } else if (slot.disposition == Disposition.GATED) {
                 putStoredGate(queues.get(record.entityNo()), usedGates);
             }
@@ -96,7 +96,7 @@ public final class CheckpointContent {
     private void recount(long at, Counts outcome, long cursor, SettledRanges ahead) {
         if (at < cursor || ahead.containing(at) != null) {
             corrections.merge(at, outcome.minus(Disposition.PARKED.asCounts()), Counts::plus);
-        } else if (at < Aside.OF_HISTORY) {
+        } else if (at < ParkedRecord.OF_HISTORY) {
             added.add(at, at + 1, outcome);
         }
     }
@@ -116,12 +116,12 @@ public final class CheckpointContent {
     }
 
     /** Returns the checkpoint for the store, which must find {@code last} in the log. Runs no query. */
-    public Advance toAdvance(CursorState state, List<Forward> forwarded, Optional<LogRecord> last) {
+    public Checkpoint toAdvance(CursorState state, List<Forward> forwarded, Optional<LogRecord> last) {
         return state.advance(from -> from.next(position, counts), gates, replacedGates, parking, forwarded, last);
     }
 
     /** Like {@link #toAdvance}, if the calls have stored their gates. The checkpoint confirms all gates that it relies on. */
-    public Advance toConfirmingAdvance(CursorState state, Optional<LogRecord> last) {
+    public Checkpoint toConfirmingAdvance(CursorState state, Optional<LogRecord> last) {
         Map<Long, Long> confirmed = new HashMap<>(usedGates);
         gates.forEach((entity, version) -> confirmed.merge(entity, version, Math::max));
         return state.advance(from -> from.next(position, counts), confirmed, confirmed, parking, List.of(), last);

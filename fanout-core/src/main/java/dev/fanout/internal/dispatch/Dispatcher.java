@@ -3,14 +3,14 @@ package dev.fanout.internal.dispatch;
 
 import dev.fanout.Event;
 import dev.fanout.Outcome;
+import dev.fanout.internal.bridge.Acknowledgements;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.failure.CallBudget;
 import dev.fanout.internal.failure.CallBudget.Evidence;
 import dev.fanout.internal.failure.CallBudget.Turn;
 import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.failure.RetryTracker;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.internal.Acknowledgements;
+import dev.fanout.internal.store.Platform;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;

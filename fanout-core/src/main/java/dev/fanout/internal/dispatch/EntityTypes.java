@@ -2,7 +2,7 @@
 package dev.fanout.internal.dispatch;
 
 import dev.fanout.EntityRef;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.LogRecord;
 
 /**
  * Notes whether some records have had more than one entity type, and whether they mix the default tenant with another. Only the

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.dispatch;
 
-import dev.fanout.spi.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Counts;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.dispatch;
 
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.LogRecord;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -6,13 +6,13 @@ import dev.fanout.internal.delivery.Disposition;
 import dev.fanout.internal.dispatch.EntityQueue.State;
 import dev.fanout.internal.failure.CallBudget.Turn;
 import dev.fanout.internal.log.MemoryBudget;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Blocked;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Freed;
-import dev.fanout.spi.Cursors.Gate;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.Cursors.Blocked;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Freed;
+import dev.fanout.internal.store.Cursors.Gate;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.LogRecord;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -189,7 +189,7 @@ public final class Window {
     boolean overtakes(EntityQueue entity, boolean ofAnyTenant) {
         Slot next = entity.waiting.peek();
         return next != null
-                && next.order < Aside.OF_HISTORY
+                && next.order < ParkedRecord.OF_HISTORY
                 && (ofAnyTenant ? ready.hasBefore(next.order) : ready.hasBefore(entity.tenant, next.order));
     }
 

@@ -2,9 +2,9 @@
 package dev.fanout.internal.engine;
 
 import dev.fanout.StartRefusedException;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.EmptiedSchemas;
-import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.store.EmptiedSchemas;
+import dev.fanout.internal.store.Store;
 import java.time.Duration;
 
 /** Opens the store again after its tables were emptied, and reports in the status if it refuses. Thread-safe. */
@@ -45,7 +45,7 @@ final class EmptiedSchemaRecovery {
             if (++refusals > 1) {
                 String cause = String.valueOf(refused.getMessage());
                 String remedy = "Restore the database from a backup. In a test, empty all of fanout's tables together.";
-                store.distances().report(ProblemKind.TABLES_EMPTIED.problem("recovery", cause, remedy), reportValidity);
+                store.lag().report(ProblemKind.TABLES_EMPTIED.problem("recovery", cause, remedy), reportValidity);
             }
         }
         unfinished = false;

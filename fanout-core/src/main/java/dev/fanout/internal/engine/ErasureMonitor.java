@@ -2,10 +2,10 @@
 package dev.fanout.internal.engine;
 
 import dev.fanout.Settings;
+import dev.fanout.internal.store.Erasures;
+import dev.fanout.internal.store.Store;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.EngineConfig;
-import dev.fanout.spi.Erasures;
-import dev.fanout.spi.Store;
 import java.time.Duration;
 
 /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.engine;
 
+import dev.fanout.internal.bridge.PeriodicWork;
 import dev.fanout.internal.cluster.PromotionWitness;
 import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.cursor.BarrierWorker;
@@ -15,13 +16,12 @@ import dev.fanout.internal.rebuild.RebuildWorkerFactory;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerHandle;
 import dev.fanout.internal.runtime.WorkerRunner;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Leases.Asked;
-import dev.fanout.spi.Leases.Node;
-import dev.fanout.spi.Leases.Survey;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.internal.Promotions;
-import dev.fanout.spi.internal.engine.PeriodicWork;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Leases.Asked;
+import dev.fanout.internal.store.Leases.Node;
+import dev.fanout.internal.store.Leases.Survey;
+import dev.fanout.internal.store.Promotions;
+import dev.fanout.internal.store.StreamPartition;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

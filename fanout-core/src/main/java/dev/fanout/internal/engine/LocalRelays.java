@@ -8,9 +8,9 @@ import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.relay.RelaySignals;
 import dev.fanout.internal.relay.RelayWorker;
 import dev.fanout.internal.runtime.WorkerRunner;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.topology.UpstreamChain;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Lease;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -81,7 +81,7 @@ final class LocalRelays {
         if (relay != null) {
             relay.worker().storeFinalFrontier();
             // While this node holds the lane's wake lock, the next relay cannot take it and never sleeps.
-            node.store().wakes().letGo(relay.lane());
+            node.store().notifications().letGo(relay.lane());
         }
     }
 

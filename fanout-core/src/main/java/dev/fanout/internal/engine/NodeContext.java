@@ -5,9 +5,9 @@ import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerRunner;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Store;
 import dev.fanout.internal.topology.EngineConfig;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Store;
 import java.util.function.Supplier;
 
 /**

@@ -5,11 +5,11 @@ import dev.fanout.internal.await.ProbeLimiter;
 import dev.fanout.internal.await.RemoteWaitCoordinator;
 import dev.fanout.internal.await.TimeoutDiagnosis;
 import dev.fanout.internal.await.WaiterRegistry;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.Wakes;
-import dev.fanout.spi.Wakes.Awaited;
-import dev.fanout.spi.internal.PendingChanges;
+import dev.fanout.internal.store.Notifications;
+import dev.fanout.internal.store.Notifications.Awaited;
+import dev.fanout.internal.store.PendingChanges;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.Store;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
  * use: when a node starts, when a caller waits for a child that runs in another process, or when a stream gets a
  * subscriber.
  */
-public final class NotificationRouter implements Wakes.Hearer, PendingChanges.Listener {
+public final class NotificationRouter implements Notifications.Listener, PendingChanges.Listener {
 
-    private final Wakes wakes;
+    private final Notifications wakes;
     private final WaiterRegistry waiterRegistry = new WaiterRegistry();
     private final RemoteWaitCoordinator remoteWaitCoordinator;
     private final TimeoutDiagnosis timeoutDiagnosis;
@@ -37,7 +37,7 @@ public final class NotificationRouter implements Wakes.Hearer, PendingChanges.Li
     private boolean listening;
 
     NotificationRouter(Store<?> store) {
-        this.wakes = store.wakes();
+        this.wakes = store.notifications();
         this.platform = store.platform();
         this.remoteWaitCoordinator = new RemoteWaitCoordinator(waiterRegistry, wakes, platform);
         this.timeoutDiagnosis = new TimeoutDiagnosis(store);
@@ -127,7 +127,7 @@ public final class NotificationRouter implements Wakes.Hearer, PendingChanges.Li
         }
     }
 
-    private void forward(Consumer<Wakes.Hearer> what) {
+    private void forward(Consumer<Notifications.Listener> what) {
         LocalNode<?> running = node;
         if (running != null) {
             what.accept(running);
@@ -138,7 +138,7 @@ public final class NotificationRouter implements Wakes.Hearer, PendingChanges.Li
     public synchronized void connected() {
         connected = true;
         lost = false;
-        forward(Wakes.Hearer::connected);
+        forward(Notifications.Listener::connected);
         onPublished.run();
     }
 
@@ -146,7 +146,7 @@ public final class NotificationRouter implements Wakes.Hearer, PendingChanges.Li
     public synchronized void disconnected() {
         connected = false;
         lost = true;
-        forward(Wakes.Hearer::disconnected);
+        forward(Notifications.Listener::disconnected);
     }
 
     @Override
@@ -161,7 +161,7 @@ public final class NotificationRouter implements Wakes.Hearer, PendingChanges.Li
 
     @Override
     public void published() {
-        forward(Wakes.Hearer::published);
+        forward(Notifications.Listener::published);
         onPublished.run();
     }
 
@@ -181,12 +181,12 @@ public final class NotificationRouter implements Wakes.Hearer, PendingChanges.Li
 
     @Override
     public void released() {
-        forward(Wakes.Hearer::released);
+        forward(Notifications.Listener::released);
     }
 
     @Override
     public void asked() {
-        forward(Wakes.Hearer::asked);
+        forward(Notifications.Listener::asked);
     }
 
     @Override

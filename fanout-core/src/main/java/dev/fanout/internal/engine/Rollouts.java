@@ -8,9 +8,9 @@ import dev.fanout.internal.cluster.Membership;
 import dev.fanout.internal.cluster.NodeCapabilities;
 import dev.fanout.internal.consumer.DeclaredInstances;
 import dev.fanout.internal.ratelimit.RateLimiter;
+import dev.fanout.internal.store.Leases.Node;
+import dev.fanout.internal.store.Leases.Survey;
 import dev.fanout.internal.topology.ChildRegistry;
-import dev.fanout.spi.Leases.Node;
-import dev.fanout.spi.Leases.Survey;
 import java.util.List;
 
 /** This process's declarations, and the services that reconcile them with what other nodes declare. */

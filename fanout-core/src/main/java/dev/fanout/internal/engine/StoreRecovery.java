@@ -4,9 +4,9 @@ package dev.fanout.internal.engine;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Store;
 import dev.fanout.internal.topology.DeclarationMapper;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Store;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -38,7 +38,7 @@ public final class StoreRecovery<T> {
      * queues, and the node's workers with their log batches, gates and queue subscriptions. Does not wait for running
      * deliveries.
      * <p>Other processes learn of a restore from the database: a node from its survey, a consumer from its next claim
-     * ({@link dev.fanout.spi.Claims#generation()}), and a process that only appends from its periodic read of the
+     * ({@link dev.fanout.internal.store.Claims#generation()}), and a process that only appends from its periodic read of the
      * layout.
      */
     void invalidateCaches() {

@@ -3,8 +3,8 @@ package dev.fanout.internal.engine;
 
 import dev.fanout.FanoutException;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.TableSizes;
+import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.TableSizes;
 import java.time.Duration;
 
 /** Samples the tables' sizes once an hour, so that any process can compute their growth. Not thread-safe. */

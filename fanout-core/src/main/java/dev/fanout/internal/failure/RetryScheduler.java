@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.failure;
 
-import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.internal.store.Layout.Attachment;
 
 /** Receives what the automatic retries of a child's parked entities depend on. Thread-safe, and never blocks. */
 public interface RetryScheduler {

@@ -6,7 +6,7 @@ import dev.fanout.Settings;
 import dev.fanout.internal.failure.FailureState.Fact;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.Backoff;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.LogRecord;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -2,10 +2,10 @@
 package dev.fanout.internal.lag;
 
 import dev.fanout.Status.Problem;
-import dev.fanout.spi.Attachments;
-import dev.fanout.spi.Distances.Reading;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.store.Attachments;
+import dev.fanout.internal.store.Lag.Reading;
+import dev.fanout.internal.store.Store;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -61,9 +61,9 @@ public final class DetachedChildProblems {
 
     /** Resolves the problems of deleted children. */
     public static void resolve(Store<?> store, Set<String> children) {
-        for (Problem problem : store.distances().read().problems()) {
+        for (Problem problem : store.lag().read().problems()) {
             if (endsWithChild(problem) && children.contains(child(problem.subject()))) {
-                store.distances().resolve(problem.kind(), problem.subject());
+                store.lag().resolve(problem.kind(), problem.subject());
             }
         }
     }

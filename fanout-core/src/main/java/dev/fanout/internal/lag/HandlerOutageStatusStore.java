@@ -2,12 +2,12 @@
 package dev.fanout.internal.lag;
 
 import dev.fanout.Status;
-import dev.fanout.spi.Distances.Failed;
-import dev.fanout.spi.Distances.Place;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.FailureFacts.Failure;
-import dev.fanout.spi.internal.FailureFacts.Kind;
-import dev.fanout.spi.internal.StoredCauses;
+import dev.fanout.internal.store.FailureFacts.Failure;
+import dev.fanout.internal.store.FailureFacts.Kind;
+import dev.fanout.internal.store.Lag.Failed;
+import dev.fanout.internal.store.Lag.Place;
+import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.StoredCauses;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -9,21 +9,21 @@ import dev.fanout.Status.Lag;
 import dev.fanout.Status.State;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.cluster.Resource;
+import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.ratelimit.ThrottledChildren;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.PoolLimiter;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.runtime.Worker;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Distances.Lane;
-import dev.fanout.spi.Distances.Place;
-import dev.fanout.spi.Distances.Reading;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.FailureFacts.Failure;
-import dev.fanout.spi.internal.PoolUsage;
-import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.FailureFacts.Failure;
+import dev.fanout.internal.store.Lag.Lane;
+import dev.fanout.internal.store.Lag.Place;
+import dev.fanout.internal.store.Lag.Reading;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.PoolUsage;
+import dev.fanout.internal.store.Store;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -216,7 +216,7 @@ public final class LagMonitor implements Worker {
     /** Reads and classifies the current lag. */
     public Status read() {
         try {
-            Reading reading = store.distances().read();
+            Reading reading = store.lag().read();
             return classify(reading, layout.get().orElseGet(() -> new Layout(List.of(), List.of())));
         } catch (StoreUnavailableException down) {
             listenOutageDetector.outage();

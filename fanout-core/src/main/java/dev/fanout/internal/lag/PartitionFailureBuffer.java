@@ -2,10 +2,10 @@
 package dev.fanout.internal.lag;
 
 import dev.fanout.internal.runtime.WarningThrottle;
-import dev.fanout.spi.Distances.Failed;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.FailureFacts;
-import dev.fanout.spi.internal.FailureFacts.Failure;
+import dev.fanout.internal.store.FailureFacts;
+import dev.fanout.internal.store.FailureFacts.Failure;
+import dev.fanout.internal.store.Lag.Failed;
+import dev.fanout.internal.store.Store;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,7 +51,7 @@ public final class PartitionFailureBuffer {
         store.extension(FailureFacts.class)
                 .ifPresentOrElse(
                         facts -> facts.failed(failures),
-                        () -> store.distances()
+                        () -> store.lag()
                                 .failed(failures.stream().map(Failure::failed).toList()));
     }
 

@@ -2,10 +2,10 @@
 package dev.fanout.internal.lag;
 
 import dev.fanout.Status.Problem;
-import dev.fanout.spi.Attachments;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.store.Attachments;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Store;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -75,8 +75,7 @@ public final class RenamedChildProblems {
                 Attachment child = stored.attachment();
                 if (child.child().equals(name)) {
                     child.formerNames()
-                            .forEach(former ->
-                                    store.distances().resolve(kind, former + subject.substring(name.length())));
+                            .forEach(former -> store.lag().resolve(kind, former + subject.substring(name.length())));
                 }
             }
         }

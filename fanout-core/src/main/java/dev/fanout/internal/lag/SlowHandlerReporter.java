@@ -6,13 +6,13 @@ import dev.fanout.Status.Problem;
 import dev.fanout.internal.lag.HandlerTimes.Kind;
 import dev.fanout.internal.lag.HandlerTimes.Meter;
 import dev.fanout.internal.lag.HandlerTimes.Source;
+import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.ratelimit.ThrottledChildren;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.internal.ProblemKind;
-import dev.fanout.spi.internal.StoredCauses;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.StoredCauses;
+import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
@@ -287,7 +287,7 @@ public final class SlowHandlerReporter {
             return;
         }
         long perCall = period.nanos() / Math.max(1, period.calls());
-        store.distances()
+        store.lag()
                 .report(
                         ProblemKind.LATE.problem(source.child(), cause, remedy),
                         StallReporter.VALIDITY.plusNanos(2 * perCall));

@@ -3,9 +3,9 @@ package dev.fanout.internal.lag;
 
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.spi.Distances;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Lag;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.Store;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -25,7 +25,7 @@ public final class StallReporter {
     /** How long a repeated report outlasts the process that made it. */
     public static final Duration VALIDITY = Duration.ofSeconds(25);
 
-    private final Distances distances;
+    private final Lag distances;
     private final Platform platform;
     private final Supplier<List<Problem>> stall;
     private Platform.@Nullable Timer timer;
@@ -33,10 +33,10 @@ public final class StallReporter {
 
     /** Creates a reporter. {@code stall} returns the current problem, and must not block. */
     public StallReporter(Store<?> store, Supplier<Optional<Problem>> stall) {
-        this(store.distances(), store.platform(), () -> stall.get().stream().toList());
+        this(store.lag(), store.platform(), () -> stall.get().stream().toList());
     }
 
-    StallReporter(Distances distances, Platform platform, Supplier<List<Problem>> stall) {
+    StallReporter(Lag distances, Platform platform, Supplier<List<Problem>> stall) {
         this.distances = distances;
         this.platform = platform;
         this.stall = stall;

@@ -3,13 +3,13 @@ package dev.fanout.internal.lag;
 
 import dev.fanout.Projection;
 import dev.fanout.Status.Problem;
+import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.runtime.ForwardingWorker;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
-import dev.fanout.spi.Distances;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.internal.store.Lag;
+import dev.fanout.internal.store.Platform;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -30,7 +30,7 @@ public final class StoreProblemReporter extends ForwardingWorker {
 
     private final String child;
     private final Projection projection;
-    private final Distances distances;
+    private final Lag distances;
     private final Platform platform;
 
     /** Repeats the reports while a slow delivery keeps this worker from doing so. */
@@ -42,7 +42,7 @@ public final class StoreProblemReporter extends ForwardingWorker {
     private boolean failing;
 
     private StoreProblemReporter(
-            Worker delivery, String child, Projection projection, Distances distances, Platform platform) {
+            Worker delivery, String child, Projection projection, Lag distances, Platform platform) {
         super(delivery);
         this.child = child;
         this.projection = projection;
@@ -58,7 +58,7 @@ public final class StoreProblemReporter extends ForwardingWorker {
 
     /** Wraps the worker of a partition, if the child's declared projection overrides the method. */
     public static Worker wrap(
-            Worker delivery, String child, @Nullable Projection declared, Distances distances, Platform platform) {
+            Worker delivery, String child, @Nullable Projection declared, Lag distances, Platform platform) {
         return declared != null && hasProblems(declared)
                 ? new StoreProblemReporter(delivery, child, declared, distances, platform)
                 : delivery;

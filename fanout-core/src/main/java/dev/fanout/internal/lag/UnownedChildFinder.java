@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.lag;
 
-import dev.fanout.spi.Distances.Hosts;
-import dev.fanout.spi.internal.NodeLiveness;
-import dev.fanout.spi.internal.NodeLiveness.Observed;
-import dev.fanout.spi.internal.NodeLiveness.State;
+import dev.fanout.internal.store.Lag.Hosts;
+import dev.fanout.internal.store.NodeLiveness;
+import dev.fanout.internal.store.NodeLiveness.Observed;
+import dev.fanout.internal.store.NodeLiveness.State;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

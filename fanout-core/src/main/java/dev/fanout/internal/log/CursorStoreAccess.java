@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.log;
 
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Log;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Parked;
-import dev.fanout.spi.Queues;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.ErasureEvidence;
-import dev.fanout.spi.internal.LogHeads;
-import dev.fanout.spi.internal.LogProbes;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.ErasureEvidence;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.LogHeads;
+import dev.fanout.internal.store.LogProbes;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Parked;
+import dev.fanout.internal.store.Queues;
+import dev.fanout.internal.store.Store;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

@@ -2,9 +2,9 @@
 package dev.fanout.internal.log;
 
 import dev.fanout.Settings;
-import dev.fanout.spi.Log;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -202,8 +202,8 @@ public final class LogCache {
             if (!known.isEmpty() || awaits(at, from)) {
                 return known;
             }
-            Supplier<Log.Slab> batchReader = () -> new Log.Slab(log.get(), Optional.empty());
-            Optional<Log.Slab> answer = readCoalescer.read(
+            Supplier<Log.Batch> batchReader = () -> new Log.Batch(log.get(), Optional.empty());
+            Optional<Log.Batch> answer = readCoalescer.read(
                     at, from, limit, Duration.ZERO, notificationCount(at), () -> readLog(at, from, batchReader));
             if (answer.isPresent()) {
                 return answer.get().records();
@@ -212,7 +212,7 @@ public final class LogCache {
     }
 
     /** Reads and caches the records that are due. Concurrent readers with the same delay share one query. */
-    Log.Slab readDue(StreamPartition at, long from, int limit, Duration delay, Supplier<Log.Slab> log) {
+    Log.Batch readDue(StreamPartition at, long from, int limit, Duration delay, Supplier<Log.Batch> log) {
         return readCoalescer
                 .read(at, from, limit, delay, notificationCount(at), () -> readLog(at, from, log))
                 .orElseGet(log);
@@ -222,14 +222,14 @@ public final class LogCache {
         return cachedPartition(at).notificationCount;
     }
 
-    private Log.Slab readLog(StreamPartition at, long from, Supplier<Log.Slab> log) {
+    private Log.Batch readLog(StreamPartition at, long from, Supplier<Log.Batch> log) {
         long notificationCount;
         long asOf;
         synchronized (this) {
             notificationCount = cachedPartition(at).notificationCount;
             asOf = clearCount;
         }
-        Log.Slab read = log.get();
+        Log.Batch read = log.get();
         synchronized (this) {
             if (asOf != clearCount) {
                 // The cache was cleared during the read, so the result may be stale.

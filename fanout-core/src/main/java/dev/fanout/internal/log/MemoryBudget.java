@@ -2,7 +2,7 @@
 package dev.fanout.internal.log;
 
 import dev.fanout.Settings;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.LogRecord;
 import java.util.List;
 
 /**

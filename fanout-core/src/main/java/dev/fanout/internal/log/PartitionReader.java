@@ -2,14 +2,14 @@
 package dev.fanout.internal.log;
 
 import dev.fanout.internal.runtime.BackgroundCall;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Log;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.internal.LogHeads;
-import dev.fanout.spi.internal.LogProbes;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.LogHeads;
+import dev.fanout.internal.store.LogProbes;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.StaleStateException;
+import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -52,7 +52,7 @@ public final class PartitionReader {
     private volatile boolean mayCacheRemoved;
 
     /** A read on another thread, with the value of {@link LogCache#clearCount} before it. */
-    private record ReadAhead(long position, long clearCount, BackgroundCall<Log.Slab> call) {}
+    private record ReadAhead(long position, long clearCount, BackgroundCall<Log.Batch> call) {}
 
     /** Identifies a record that was read. MUST NOT keep its content, which may be erased. */
     private record RecordId(long position, UUID event, Instant committedAt) {
@@ -121,8 +121,8 @@ public final class PartitionReader {
     }
 
     /** Reads consecutive records from a position on, at most {@code limit} records and {@code bytes} bytes. */
-    public Log.Slab read(long position, int limit, int bytes) {
-        Log.Slab batch =
+    public Log.Batch read(long position, int limit, int bytes) {
+        Log.Batch batch =
                 marked(takeReadAhead(position, limit, bytes).orElseGet(() -> readThroughCache(position, limit, bytes)));
         verify();
         onRead.accept(batch.records());
@@ -143,8 +143,8 @@ public final class PartitionReader {
                 : position;
     }
 
-    private Log.Slab marked(Log.Slab batch) {
-        return new Log.Slab(replayedRecordMarker.mark(LogCache.contiguousPrefix(batch.records())), batch.dueIn());
+    private Log.Batch marked(Log.Batch batch) {
+        return new Log.Batch(replayedRecordMarker.mark(LogCache.contiguousPrefix(batch.records())), batch.dueIn());
     }
 
     /**
@@ -154,7 +154,7 @@ public final class PartitionReader {
     public void verify() {
         RecordId seen = furthest;
         if (seen != null && source.needsVerification() && !isStored(seen)) {
-            throw new ForgottenException("the log no longer holds what was read at position " + seen.position());
+            throw new StaleStateException("the log no longer holds what was read at position " + seen.position());
         }
     }
 
@@ -195,7 +195,7 @@ public final class PartitionReader {
                 && stored.committedAt().equals(seen.committedAt());
     }
 
-    private static @Nullable RecordId last(Log.Slab batch) {
+    private static @Nullable RecordId last(Log.Batch batch) {
         return batch.records().isEmpty()
                 ? null
                 : RecordId.of(batch.records().get(batch.records().size() - 1));
@@ -220,7 +220,7 @@ public final class PartitionReader {
         return mayCacheRemoved;
     }
 
-    private Log.Slab readThroughCache(long position, int limit, int bytes) {
+    private Log.Batch readThroughCache(long position, int limit, int bytes) {
         if (startsAtRemoved(position)) {
             return readLog(position, limit, bytes);
         }
@@ -232,7 +232,7 @@ public final class PartitionReader {
                 position,
                 limit,
                 () -> readLog(position, limit, bytes).records());
-        return new Log.Slab(within(bytes, records), Optional.empty());
+        return new Log.Batch(within(bytes, records), Optional.empty());
     }
 
     /** Applies the byte limit, which the cache ignores. Always keeps the first record, as the log does. */
@@ -248,7 +248,7 @@ public final class PartitionReader {
         return records;
     }
 
-    private Log.Slab due(long position, int limit, int bytes) {
+    private Log.Batch due(long position, int limit, int bytes) {
         List<LogRecord> known = within(bytes, logCache.cached(partition, position, limit));
         if (known.isEmpty()) {
             return logCache.readDue(partition, position, limit, delay, () -> readLog(position, limit, bytes));
@@ -261,7 +261,7 @@ public final class PartitionReader {
         if (!due.isEmpty() && !isStored(RecordId.of(due.get(due.size() - 1)))) {
             return readLog(position, limit, bytes);
         }
-        return new Log.Slab(
+        return new Log.Batch(
                 due,
                 known.stream()
                         .skip(due.size())
@@ -269,7 +269,7 @@ public final class PartitionReader {
                         .map(next -> Duration.between(published, next.committedAt())));
     }
 
-    private Log.Slab readLog(long position, int limit, int bytes) {
+    private Log.Batch readLog(long position, int limit, int bytes) {
         return log.read(partition, position, limit, bytes, delay);
     }
 
@@ -302,7 +302,7 @@ public final class PartitionReader {
     }
 
     /** Waits for the records that were read ahead, and returns them if they can be used. */
-    private Optional<Log.Slab> takeReadAhead(long position, int limit, int bytes) {
+    private Optional<Log.Batch> takeReadAhead(long position, int limit, int bytes) {
         ReadAhead started = readAhead;
         if (started == null || started.position() > position) {
             return Optional.empty();
@@ -318,6 +318,6 @@ public final class PartitionReader {
             return Optional.empty();
         }
         List<LogRecord> batch = records.size() > limit ? List.copyOf(records.subList(0, limit)) : records;
-        return Optional.of(new Log.Slab(within(bytes, batch), Optional.empty()));
+        return Optional.of(new Log.Batch(within(bytes, batch), Optional.empty()));
     }
 }

@@ -2,10 +2,10 @@
 package dev.fanout.internal.log;
 
 import dev.fanout.Event;
-import dev.fanout.spi.Claims;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.UnreadableException;
+import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.UnreadableException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

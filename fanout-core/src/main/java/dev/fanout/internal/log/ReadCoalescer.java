@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.log;
 
-import dev.fanout.spi.Log;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -19,7 +19,7 @@ final class ReadCoalescer {
     private record ReadKey(StreamPartition partition, long position, Duration delay) {}
 
     /** A read in flight, with the partition's growth count at its start. */
-    private record PendingRead(long notificationCount, CompletableFuture<Log.Slab> result) {}
+    private record PendingRead(long notificationCount, CompletableFuture<Log.Batch> result) {}
 
     /**
      * Queries the log, or waits for an equal query in flight.
@@ -30,22 +30,22 @@ final class ReadCoalescer {
      * @return the records; empty if the shared query found none and began before the last growth. That notification is
      *     not repeated, so the caller MUST read again
      */
-    Optional<Log.Slab> read(
-            StreamPartition at, long from, int limit, Duration delay, long notificationCount, Supplier<Log.Slab> log) {
+    Optional<Log.Batch> read(
+            StreamPartition at, long from, int limit, Duration delay, long notificationCount, Supplier<Log.Batch> log) {
         ReadKey readKey = new ReadKey(at, from, delay);
         PendingRead ownRead = new PendingRead(notificationCount, new CompletableFuture<>());
         PendingRead concurrentRead = inFlight.putIfAbsent(readKey, ownRead);
         if (concurrentRead == null) {
             return Optional.of(read(readKey, ownRead, log));
         }
-        Log.Slab joined = joined(concurrentRead.result());
+        Log.Batch joined = joined(concurrentRead.result());
         if (joined.records().isEmpty() && concurrentRead.notificationCount() < notificationCount) {
             return Optional.empty();
         }
         return Optional.of(
                 joined.records().size() <= limit
                         ? joined
-                        : new Log.Slab(joined.records().subList(0, limit), Optional.empty()));
+                        : new Log.Batch(joined.records().subList(0, limit), Optional.empty()));
     }
 
     /** Keeps later reads from sharing a query that is in flight, whose result may be stale. */
@@ -54,9 +54,9 @@ final class ReadCoalescer {
     }
 
     /** Runs the query. Unregisters it before waking the waiters, so that a waiter that retries starts a new one. */
-    private Log.Slab read(ReadKey readKey, PendingRead ownRead, Supplier<Log.Slab> log) {
+    private Log.Batch read(ReadKey readKey, PendingRead ownRead, Supplier<Log.Batch> log) {
         try {
-            Log.Slab records = log.get();
+            Log.Batch records = log.get();
             inFlight.remove(readKey, ownRead);
             ownRead.result().complete(records);
             return records;
@@ -67,7 +67,7 @@ final class ReadCoalescer {
         }
     }
 
-    private static Log.Slab joined(CompletableFuture<Log.Slab> concurrentRead) {
+    private static Log.Batch joined(CompletableFuture<Log.Batch> concurrentRead) {
         try {
             return concurrentRead.join();
         } catch (CompletionException failed) {

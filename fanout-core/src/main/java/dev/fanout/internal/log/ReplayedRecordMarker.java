@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.log;
 
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Cursors.Earlier;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Cursors.Earlier;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.LogRecord;
 import java.util.List;
 
 /**

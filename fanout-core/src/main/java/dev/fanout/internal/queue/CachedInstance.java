@@ -4,7 +4,7 @@ package dev.fanout.internal.queue;
 import dev.fanout.Event;
 import dev.fanout.Filter;
 import dev.fanout.Payload;
-import dev.fanout.spi.Queues.Subscription;
+import dev.fanout.internal.store.Queues.Subscription;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Predicate;

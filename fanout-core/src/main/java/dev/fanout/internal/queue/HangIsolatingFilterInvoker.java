@@ -5,7 +5,7 @@ import dev.fanout.Event;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.spi.Platform;
+import dev.fanout.internal.store.Platform;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

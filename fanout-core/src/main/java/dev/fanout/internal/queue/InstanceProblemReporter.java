@@ -6,7 +6,7 @@ import dev.fanout.Queue.State;
 import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.WarningThrottle;
-import dev.fanout.spi.Queues.Behind;
+import dev.fanout.internal.store.Queues.Behind;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;

@@ -2,11 +2,11 @@
 package dev.fanout.internal.queue;
 
 import dev.fanout.Event;
+import dev.fanout.internal.store.ErasureEvidence;
+import dev.fanout.internal.store.ErasureEvidence.OfQueue;
+import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.topology.ErasedTypeMatcher;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.internal.ErasureEvidence;
-import dev.fanout.spi.internal.ErasureEvidence.OfQueue;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

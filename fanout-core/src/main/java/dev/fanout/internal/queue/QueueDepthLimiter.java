@@ -2,7 +2,7 @@
 package dev.fanout.internal.queue;
 
 import dev.fanout.Queue.State;
-import dev.fanout.spi.Queues;
+import dev.fanout.internal.store.Queues;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -3,8 +3,8 @@ package dev.fanout.internal.ratelimit;
 
 import dev.fanout.RateLimits.Limit;
 import dev.fanout.RateLimits.Scope;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.RateLimitRecords;
+import dev.fanout.internal.store.RateLimitRecords;
+import dev.fanout.internal.store.Store;
 import java.util.List;
 import java.util.Optional;
 

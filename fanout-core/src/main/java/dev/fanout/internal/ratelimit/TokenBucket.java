@@ -3,8 +3,8 @@ package dev.fanout.internal.ratelimit;
 
 import dev.fanout.Rate;
 import dev.fanout.RateLimits.Target;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.internal.RateLimitRecords;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.RateLimitRecords;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.LinkedHashSet;

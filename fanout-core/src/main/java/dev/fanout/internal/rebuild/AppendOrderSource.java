@@ -3,11 +3,11 @@ package dev.fanout.internal.rebuild;
 
 import dev.fanout.internal.rebuild.PartitionBackfill.BackfillTarget;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.spi.History.Place;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.internal.OrderedHistory;
-import dev.fanout.spi.internal.OrderedHistory.Events;
-import dev.fanout.spi.internal.OrderedHistory.Keys;
+import dev.fanout.internal.store.History.Place;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.OrderedHistory;
+import dev.fanout.internal.store.OrderedHistory.Events;
+import dev.fanout.internal.store.OrderedHistory.Keys;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;

@@ -2,18 +2,18 @@
 package dev.fanout.internal.rebuild;
 
 import dev.fanout.EntityRef;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Earlier;
-import dev.fanout.spi.Cursors.Gate;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.internal.GateCommits;
-import dev.fanout.spi.internal.engine.DeliveryTransaction;
+import dev.fanout.internal.bridge.DeliveryTransaction;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.Earlier;
+import dev.fanout.internal.store.Cursors.Gate;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.GateCommits;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.StaleStateException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -99,9 +99,9 @@ final class BackfillCheckpointAdapter<T> implements Cursors<T> {
     }
 
     @Override
-    public void advance(Advance step) {
+    public void advance(Checkpoint step) {
         compactionCheck.report();
-        Advance written = written(step);
+        Checkpoint written = written(step);
         cursors.advance(written);
         committed(step, written);
     }
@@ -109,12 +109,12 @@ final class BackfillCheckpointAdapter<T> implements Cursors<T> {
     @Override
     public boolean advance(String child, Delivery<T> delivery) throws Exception {
         compactionCheck.report();
-        Advance[] steps = new Advance[2];
+        Checkpoint[] steps = new Checkpoint[2];
         Delivery<T> adapted = tx -> {
-            Advance step = delivery.in(tx);
+            Checkpoint step = delivery.in(tx);
             if (step != null && compactionCheck.hasUnreportedFinding()) {
                 // The pool may have no second connection, so roll back. The next attempt reports first.
-                throw new ForgottenException("the report of an incomplete rebuild is not stored yet");
+                throw new StaleStateException("the report of an incomplete rebuild is not stored yet");
             }
             steps[0] = step;
             steps[1] = step == null ? null : written(step);
@@ -128,9 +128,9 @@ final class BackfillCheckpointAdapter<T> implements Cursors<T> {
         return committed;
     }
 
-    private Advance written(Advance step) {
+    private Checkpoint written(Checkpoint step) {
         Cursor from = lastCheckpoint();
-        return new Advance(
+        return new Checkpoint(
                 step.lease(),
                 step.attachment(),
                 step.partition(),
@@ -143,7 +143,7 @@ final class BackfillCheckpointAdapter<T> implements Cursors<T> {
                 Optional.empty());
     }
 
-    private void committed(Advance step, Advance written) {
+    private void committed(Checkpoint step, Checkpoint written) {
         if (GateCommits.isGateCommit(step)) {
             return;
         }
@@ -156,8 +156,9 @@ final class BackfillCheckpointAdapter<T> implements Cursors<T> {
      * History events have no log position. They get one that no log reaches, so the cursor never passes or counts them.
      */
     private Parking ofHistory(Parking parking) {
-        List<Aside> parkedRecords = parking.parked().stream()
-                .map(one -> new Aside(one.entityNo(), one.version(), Aside.OF_HISTORY + one.version(), one.replayed()))
+        List<ParkedRecord> parkedRecords = parking.parked().stream()
+                .map(one -> new ParkedRecord(
+                        one.entityNo(), one.version(), ParkedRecord.OF_HISTORY + one.version(), one.replayed()))
                 .toList();
         return new Parking(parking.blocked(), parkedRecords, parking.freed());
     }

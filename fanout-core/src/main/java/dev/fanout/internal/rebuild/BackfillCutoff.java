@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.rebuild;
 
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Cursors.Gate;
-import dev.fanout.spi.History;
-import dev.fanout.spi.History.Ahead;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Cursors.Gate;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.History.Ahead;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.StreamPartition;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

@@ -4,18 +4,18 @@ package dev.fanout.internal.rebuild;
 import dev.fanout.ChildSpec;
 import dev.fanout.Rebuild;
 import dev.fanout.StartRefusedException;
+import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
+import dev.fanout.internal.store.AttachmentEpochs;
+import dev.fanout.internal.store.Gains;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.Inclusions;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Store;
 import dev.fanout.internal.topology.DeclarationMapper;
 import dev.fanout.internal.topology.UpstreamChain;
-import dev.fanout.spi.History;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.AttachmentEpochs;
-import dev.fanout.spi.internal.Gains;
-import dev.fanout.spi.internal.Inclusions;
-import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -137,9 +137,9 @@ public final class BackfillStarter<T> implements Worker {
         Map<String, String> lasting = now - waitingSince < REPORT_AFTER.toNanos() ? Map.of() : causes;
         reported.stream()
                 .filter(subject -> !lasting.containsKey(subject))
-                .forEach(subject -> store.distances().resolve(ProblemKind.BACKFILL_WAITING.id(), subject));
+                .forEach(subject -> store.lag().resolve(ProblemKind.BACKFILL_WAITING.id(), subject));
         reported = lasting.keySet();
-        lasting.forEach((subject, cause) -> store.distances()
+        lasting.forEach((subject, cause) -> store.lag()
                 .report(
                         ProblemKind.BACKFILL_WAITING.problem(
                                 subject,

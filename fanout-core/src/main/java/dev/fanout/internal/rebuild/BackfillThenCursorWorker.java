@@ -5,7 +5,7 @@ import dev.fanout.Rebuild.State;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
-import dev.fanout.spi.Layout.Rebuilding;
+import dev.fanout.internal.store.Layout.Rebuilding;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;

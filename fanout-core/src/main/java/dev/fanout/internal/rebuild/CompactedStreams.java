@@ -2,12 +2,12 @@
 package dev.fanout.internal.rebuild;
 
 import dev.fanout.HistoryPolicy;
+import dev.fanout.internal.store.HistoryPolicies;
+import dev.fanout.internal.store.Inclusions;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Store;
 import dev.fanout.internal.topology.UpstreamChain;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.HistoryPolicies;
-import dev.fanout.spi.internal.Inclusions;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

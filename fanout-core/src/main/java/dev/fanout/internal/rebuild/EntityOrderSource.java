@@ -2,11 +2,11 @@
 package dev.fanout.internal.rebuild;
 
 import dev.fanout.internal.rebuild.PartitionBackfill.BackfillTarget;
-import dev.fanout.spi.History;
-import dev.fanout.spi.History.Numbered;
-import dev.fanout.spi.History.Page;
-import dev.fanout.spi.History.Place;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.History.Numbered;
+import dev.fanout.internal.store.History.Page;
+import dev.fanout.internal.store.History.Place;
+import dev.fanout.internal.store.LogRecord;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -2,11 +2,11 @@
 package dev.fanout.internal.rebuild;
 
 import dev.fanout.Rebuilds.Option;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Parked.Wish;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.EmptiedSchemas;
-import dev.fanout.spi.internal.engine.ManagedStore;
+import dev.fanout.internal.bridge.ManagedStore;
+import dev.fanout.internal.store.EmptiedSchemas;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Store;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -51,7 +51,7 @@ record ManagedChild(RebuildPlanner<?> planner, String name) implements ManagedSt
                 .survey()
                 .layout()
                 .attachment(name)
-                .ifPresent(child -> store.parked().request(child, Optional.empty(), Wish.REQUEUE));
+                .ifPresent(child -> store.parked().request(child, Optional.empty(), Action.REQUEUE));
     }
 
     @Override

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.rebuild;
 
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.LogRecord;
 import java.util.List;
 
 /** Reads the pages of one partition's backfill, from a checkpoint on. */
@@ -18,7 +18,7 @@ interface PageSource {
         FINISH
     }
 
-    /** The records to deliver, and the values of the {@link dev.fanout.spi.History.Place} after them. */
+    /** The records to deliver, and the values of the {@link dev.fanout.internal.store.History.Place} after them. */
     record BackfillPage(List<LogRecord> records, long entity, long version, long examined, Then then) {}
 
     /** MUST NOT advance if a read fails, because the cursor retries with a smaller batch. */

@@ -14,19 +14,19 @@ import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerHandle;
+import dev.fanout.internal.store.ErasureEvidence;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.History.Place;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Layout.PartitionSet;
+import dev.fanout.internal.store.Layout.Rebuilding;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.OrderedHistory;
+import dev.fanout.internal.store.StaleStateException;
+import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.internal.topology.EntityOrder;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.History;
-import dev.fanout.spi.History.Place;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Layout.PartitionSet;
-import dev.fanout.spi.Layout.Rebuilding;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.internal.ErasureEvidence;
-import dev.fanout.spi.internal.OrderedHistory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -204,7 +204,7 @@ public final class PartitionBackfill<T> {
             history.move(lease, rebuild, partition, cursors.lastCheckpoint(), place.get());
             reader.stored();
             return NextStep.NOW;
-        } catch (ForgottenException undone) {
+        } catch (StaleStateException undone) {
             cursors.invalidate();
             return NextStep.NOW;
         } catch (FencedException stale) {

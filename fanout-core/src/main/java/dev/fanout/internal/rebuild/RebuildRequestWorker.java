@@ -6,8 +6,8 @@ import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
-import dev.fanout.spi.RebuildRequests;
-import dev.fanout.spi.RebuildRequests.Request;
+import dev.fanout.internal.store.RebuildRequests;
+import dev.fanout.internal.store.RebuildRequests.Request;
 
 /**
  * Executes the pending rebuild requests for the children that this node declares. Runs only when a survey shows one.

@@ -7,14 +7,14 @@ import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.rebuild.PageSource.BackfillPage;
 import dev.fanout.internal.rebuild.PageSource.Then;
 import dev.fanout.internal.rebuild.PartitionBackfill.BackfillTarget;
-import dev.fanout.spi.History;
-import dev.fanout.spi.History.Place;
-import dev.fanout.spi.Layout.Rebuilding;
-import dev.fanout.spi.Log;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.internal.ErasureEvidence;
-import dev.fanout.spi.internal.OrderedHistory;
+import dev.fanout.internal.store.ErasureEvidence;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.History.Place;
+import dev.fanout.internal.store.Layout.Rebuilding;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.OrderedHistory;
+import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -174,13 +174,13 @@ final class ResumableHistoryLogAdapter implements Log {
     }
 
     @Override
-    public Slab read(StreamPartition any, long from, int limit, long bytes, Duration delay) {
+    public Batch read(StreamPartition any, long from, int limit, long bytes, Duration delay) {
         if (from >= begin + page.size() && !place.through() && mayReadOn()) {
             next(limit, bytes);
         }
         int skip = (int) Math.min(page.size(), Math.max(0, from - begin));
         List<LogRecord> rest = page.subList(skip, page.size());
-        return new Slab(rest.subList(0, Math.min(limit, rest.size())), Optional.empty());
+        return new Batch(rest.subList(0, Math.min(limit, rest.size())), Optional.empty());
     }
 
     @Override

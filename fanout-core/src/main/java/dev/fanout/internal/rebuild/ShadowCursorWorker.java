@@ -12,13 +12,13 @@ import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerHandle;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Log;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -95,14 +95,14 @@ final class ShadowCursorWorker implements Worker {
     private record TrailingLog(Log log, Cursors<?> cursors, Attachment serving, boolean effects) implements Log {
 
         @Override
-        public Slab read(StreamPartition partition, long from, int limit, long bytes, Duration delay) {
+        public Batch read(StreamPartition partition, long from, int limit, long bytes, Duration delay) {
             long end = cursors.cursor(serving, partition.partition()).position();
             if (from >= end) {
-                return new Slab(List.of(), Optional.empty());
+                return new Batch(List.of(), Optional.empty());
             }
             List<LogRecord> records = log.read(partition, from, (int) Math.min(limit, end - from), bytes, delay)
                     .records();
-            return new Slab(
+            return new Batch(
                     effects
                             ? records
                             : records.stream().map(LogRecord::asReplayed).toList(),

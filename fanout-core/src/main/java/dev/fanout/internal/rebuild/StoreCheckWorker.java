@@ -2,20 +2,20 @@
 package dev.fanout.internal.rebuild;
 
 import dev.fanout.Projection;
+import dev.fanout.internal.bridge.PeriodicWork;
 import dev.fanout.internal.cluster.Resource.PartitionResource;
 import dev.fanout.internal.cursor.CursorContext;
+import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.ForwardingWorker;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
-import dev.fanout.spi.Causes;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.ProblemKind;
-import dev.fanout.spi.internal.engine.PeriodicWork;
+import dev.fanout.internal.store.Causes;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Store;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -115,7 +115,7 @@ final class StoreCheckWorker extends ForwardingWorker {
         }
         // A previous owner may have reported the failure.
         if (repeats && id.isPresent() && (failing || compared == null)) {
-            store.distances().resolve(ProblemKind.STORE_UNCHECKED.id(), attachment.child());
+            store.lag().resolve(ProblemKind.STORE_UNCHECKED.id(), attachment.child());
         }
         failing = false;
         if (id.isPresent() && !id.get().equals(compared)) {
@@ -148,7 +148,7 @@ final class StoreCheckWorker extends ForwardingWorker {
             LOG.debug("child={} cannot check whether its store was emptied", attachment.child(), failure);
         }
         failing = true;
-        store.distances()
+        store.lag()
                 .report(
                         ProblemKind.STORE_UNCHECKED.problem(
                                 attachment.child(),

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.relay;
 
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.Frontier.Range;
-import dev.fanout.spi.Outbox.Placed;
-import dev.fanout.spi.Outbox.Publication;
+import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.Frontier.Range;
+import dev.fanout.internal.store.Outbox.Placed;
+import dev.fanout.internal.store.Outbox.Publication;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -5,7 +5,7 @@ import dev.fanout.FanoutListener.WakeSource;
 import dev.fanout.Settings;
 import dev.fanout.internal.relay.RelaySignals.Mode;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.spi.Outbox.Publication;
+import dev.fanout.internal.store.Outbox.Publication;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;

@@ -5,8 +5,8 @@ import dev.fanout.Settings;
 import dev.fanout.WakeMode;
 import dev.fanout.internal.relay.RelaySignals.Mode;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.spi.Outbox.Publication;
-import dev.fanout.spi.Wakes;
+import dev.fanout.internal.store.Notifications;
+import dev.fanout.internal.store.Outbox.Publication;
 import java.time.Duration;
 import java.util.OptionalLong;
 
@@ -89,7 +89,7 @@ final class PollScheduler {
     static final Duration HINT_DURATION = Duration.ofMillis(5);
 
     private final Settings settings;
-    private final Wakes wakes;
+    private final Notifications wakes;
     private final int lane;
     private final double window;
 
@@ -113,7 +113,7 @@ final class PollScheduler {
     /** Whether the backstop has found rows since the relay last released the lock. */
     private boolean notificationMissed;
 
-    PollScheduler(Settings settings, Wakes wakes, int lane, long now) {
+    PollScheduler(Settings settings, Notifications wakes, int lane, long now) {
         this.settings = settings;
         this.wakes = wakes;
         this.lane = lane;

@@ -3,7 +3,7 @@ package dev.fanout.internal.relay;
 
 import dev.fanout.FanoutListener.WakeSource;
 import dev.fanout.internal.relay.PollScheduler.PollState;
-import dev.fanout.spi.Platform;
+import dev.fanout.internal.store.Platform;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.retention;
 
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Retention;
 import dev.fanout.internal.topology.ChildRegistry;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Retention;
 import java.util.HashMap;
 import java.util.Map;
 

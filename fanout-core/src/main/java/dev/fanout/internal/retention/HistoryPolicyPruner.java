@@ -2,14 +2,14 @@
 package dev.fanout.internal.retention;
 
 import dev.fanout.Status;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.HistoryPolicies;
-import dev.fanout.spi.internal.HistoryPolicies.Batch;
-import dev.fanout.spi.internal.HistoryPolicies.Progress;
-import dev.fanout.spi.internal.HistoryPolicies.Routes;
-import dev.fanout.spi.internal.HistoryPolicies.Rule;
-import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.store.HistoryPolicies;
+import dev.fanout.internal.store.HistoryPolicies.Batch;
+import dev.fanout.internal.store.HistoryPolicies.Progress;
+import dev.fanout.internal.store.HistoryPolicies.Routes;
+import dev.fanout.internal.store.HistoryPolicies.Rule;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Store;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -127,7 +127,7 @@ final class HistoryPolicyPruner {
         if (lease.equals(adoptedUnder)) {
             return;
         }
-        for (Status.Problem problem : store.distances().read().problems()) {
+        for (Status.Problem problem : store.lag().read().problems()) {
             if (ProblemKind.HISTORY_HELD.is(problem)) {
                 heldSince.put(problem.subject(), reportedIfHeldSince());
             }
@@ -150,14 +150,14 @@ final class HistoryPolicyPruner {
         long now = store.platform().nanoTime();
         for (String child : Set.copyOf(heldSince.keySet())) {
             if (!holders.contains(child)) {
-                store.distances().resolve(ProblemKind.HISTORY_HELD.id(), child);
+                store.lag().resolve(ProblemKind.HISTORY_HELD.id(), child);
                 heldSince.remove(child);
             }
         }
         for (String child : holders) {
             Duration held = Duration.ofNanos(now - heldSince.computeIfAbsent(child, first -> now));
             if (held.compareTo(pause.multipliedBy(PAUSES_BEFORE_REPORT)) >= 0) {
-                store.distances().report(held(child), pause.multipliedBy(PAUSES_BEFORE_REPORT));
+                store.lag().report(held(child), pause.multipliedBy(PAUSES_BEFORE_REPORT));
             }
         }
         holders.clear();

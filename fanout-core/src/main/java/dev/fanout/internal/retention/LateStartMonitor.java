@@ -4,12 +4,12 @@ package dev.fanout.internal.retention;
 import dev.fanout.ChildSpec;
 import dev.fanout.Settings;
 import dev.fanout.Status.Problem;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.store.Inclusions;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Store;
 import dev.fanout.internal.topology.EventsBeforeAttachment;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.Inclusions;
-import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -60,13 +60,13 @@ public final class LateStartMonitor {
             known.put(attachment.epoch(), isLate);
             if (isLate) {
                 late.add(child.name());
-                store.distances().report(problem(child.name()), validFor);
+                store.lag().report(problem(child.name()), validFor);
             }
         }
         lateByEpoch = known;
         for (String child : reported) {
             if (!late.contains(child)) {
-                store.distances().resolve(ProblemKind.LATE_START.id(), child);
+                store.lag().resolve(ProblemKind.LATE_START.id(), child);
             }
         }
         reported = late;

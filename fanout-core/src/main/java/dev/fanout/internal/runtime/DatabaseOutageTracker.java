@@ -3,7 +3,7 @@ package dev.fanout.internal.runtime;
 
 import dev.fanout.FanoutListener;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.spi.Platform;
+import dev.fanout.internal.store.Platform;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;

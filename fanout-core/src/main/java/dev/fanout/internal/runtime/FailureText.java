@@ -5,7 +5,7 @@ import dev.fanout.CodecException;
 import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
 import dev.fanout.internal.json.JacksonExceptionRedactor;
-import dev.fanout.spi.internal.StoredCauses;
+import dev.fanout.internal.store.StoredCauses;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

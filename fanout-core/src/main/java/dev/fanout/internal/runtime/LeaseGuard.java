@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.runtime;
 
-import dev.fanout.spi.Lease;
+import dev.fanout.internal.store.Lease;
 
 /** Decides from this node's local state whether a worker may still act on its lease. */
 public interface LeaseGuard {

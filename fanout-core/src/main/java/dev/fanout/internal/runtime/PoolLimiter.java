@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.runtime;
 
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.internal.PoolUsage;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.PoolUsage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -2,7 +2,7 @@
 package dev.fanout.internal.subscription;
 
 import dev.fanout.Event;
-import dev.fanout.spi.Layout.PartitionSet;
+import dev.fanout.internal.store.Layout.PartitionSet;
 import org.jspecify.annotations.Nullable;
 
 /**

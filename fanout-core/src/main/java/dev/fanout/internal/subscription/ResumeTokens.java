@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.subscription;
 
+import dev.fanout.internal.store.Layout.PartitionSet;
+import dev.fanout.internal.store.LogHeads.Snapshot;
 import dev.fanout.internal.topology.Filters;
-import dev.fanout.spi.Layout.PartitionSet;
-import dev.fanout.spi.internal.LogHeads.Snapshot;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

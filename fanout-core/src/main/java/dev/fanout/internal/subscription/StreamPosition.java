@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.subscription;
 
-import dev.fanout.spi.Layout.PartitionSet;
-import dev.fanout.spi.internal.LogHeads.Head;
-import dev.fanout.spi.internal.LogHeads.Snapshot;
+import dev.fanout.internal.store.Layout.PartitionSet;
+import dev.fanout.internal.store.LogHeads.Head;
+import dev.fanout.internal.store.LogHeads.Snapshot;
 import java.time.Instant;
 import java.util.Arrays;
 

@@ -3,8 +3,8 @@ package dev.fanout.internal.subscription;
 
 import dev.fanout.Event;
 import dev.fanout.Subscriber.Gap;
+import dev.fanout.internal.store.Platform;
 import dev.fanout.internal.subscription.StreamFeed.Window;
-import dev.fanout.spi.Platform;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Supplier;

@@ -3,11 +3,11 @@ package dev.fanout.internal.subscription;
 
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.lag.StallReporter;
+import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
+import dev.fanout.internal.store.Store;
 import dev.fanout.internal.topology.EngineConfig;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.ProblemKind;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -60,7 +60,7 @@ final class SubscriptionProblemReporter implements Worker {
         boolean wrote = false;
         for (String kind : List.copyOf(reported.keySet())) {
             if (!problems.containsKey(kind)) {
-                store.distances().resolve(kind, subject);
+                store.lag().resolve(kind, subject);
                 reported.remove(kind);
                 wrote = true;
             }
@@ -69,7 +69,7 @@ final class SubscriptionProblemReporter implements Worker {
         for (Problem problem : problems.values()) {
             Long last = reported.get(problem.kind());
             if (last == null || now - last >= RENEWAL.toNanos()) {
-                store.distances().report(problem, StallReporter.VALIDITY);
+                store.lag().report(problem, StallReporter.VALIDITY);
                 reported.put(problem.kind(), now);
                 wrote = true;
             }
@@ -80,7 +80,7 @@ final class SubscriptionProblemReporter implements Worker {
     /** Removes the reports. MUST be called after the last step. */
     @Override
     public void finish() {
-        reported.keySet().forEach(kind -> store.distances().resolve(kind, subject));
+        reported.keySet().forEach(kind -> store.lag().resolve(kind, subject));
     }
 
     boolean hasReported() {

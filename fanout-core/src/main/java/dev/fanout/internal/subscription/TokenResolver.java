@@ -2,10 +2,10 @@
 package dev.fanout.internal.subscription;
 
 import dev.fanout.Subscriber.Gap;
+import dev.fanout.internal.store.LogHeads.Snapshot;
+import dev.fanout.internal.store.Platform;
 import dev.fanout.internal.subscription.LogPager.Page;
 import dev.fanout.internal.subscription.StreamFeed.Window;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.internal.LogHeads.Snapshot;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

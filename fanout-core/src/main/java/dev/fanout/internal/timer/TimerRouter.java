@@ -3,11 +3,11 @@ package dev.fanout.internal.timer;
 
 import dev.fanout.AppendRefusedException;
 import dev.fanout.internal.append.AppendRoutingTable.TargetStreams;
-import dev.fanout.spi.Appends.EntityAppend;
-import dev.fanout.spi.Appends.NewEvent;
-import dev.fanout.spi.Appends.Route;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.internal.Timers.Timer;
+import dev.fanout.internal.store.Appends.EntityAppend;
+import dev.fanout.internal.store.Appends.NewEvent;
+import dev.fanout.internal.store.Appends.Route;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Timers.Timer;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;

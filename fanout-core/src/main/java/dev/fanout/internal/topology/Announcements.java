@@ -5,7 +5,7 @@ import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Rate;
 import dev.fanout.RateLimits.Target;
-import dev.fanout.spi.Leases.Node;
+import dev.fanout.internal.store.Leases.Node;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

@@ -3,8 +3,8 @@ package dev.fanout.internal.topology;
 
 import dev.fanout.Event;
 import dev.fanout.Filter;
+import dev.fanout.internal.problem.MisspelledTypes;
 import dev.fanout.internal.runtime.CallWatchdog;
-import dev.fanout.spi.internal.MisspelledTypes;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,7 @@
 package dev.fanout.internal.topology;
 
 import dev.fanout.ChildSpec;
-import dev.fanout.spi.Distances.Place;
+import dev.fanout.internal.store.Lag.Place;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.topology;
 
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.AttachmentEpochs;
-import dev.fanout.spi.internal.FilterHistories;
+import dev.fanout.internal.store.AttachmentEpochs;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.FilterHistories;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Store;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToLongFunction;

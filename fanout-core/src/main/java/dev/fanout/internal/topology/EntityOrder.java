@@ -3,8 +3,8 @@ package dev.fanout.internal.topology;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.Filter;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.internal.engine.HandlerDeclarations;
+import dev.fanout.internal.bridge.HandlerDeclarations;
+import dev.fanout.internal.store.Layout;
 import java.util.Set;
 import java.util.stream.Stream;
 

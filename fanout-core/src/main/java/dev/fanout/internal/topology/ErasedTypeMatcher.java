@@ -3,8 +3,8 @@ package dev.fanout.internal.topology;
 
 import dev.fanout.Event;
 import dev.fanout.Filter;
+import dev.fanout.internal.store.ErasureEvidence.ErasedTypes;
 import dev.fanout.internal.upcast.Upcasters;
-import dev.fanout.spi.internal.ErasureEvidence.ErasedTypes;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;

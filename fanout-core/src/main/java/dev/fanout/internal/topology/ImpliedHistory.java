@@ -3,9 +3,9 @@ package dev.fanout.internal.topology;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.internal.AttachmentEpochs;
+import dev.fanout.internal.store.AttachmentEpochs;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.Layout;
 import java.util.List;
 import java.util.function.Supplier;
 

@@ -5,7 +5,7 @@ import dev.fanout.ChildSpec;
 import dev.fanout.Generations;
 import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
-import dev.fanout.spi.ProjectionAdapter;
+import dev.fanout.internal.store.ProjectionAdapter;
 import java.util.Arrays;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

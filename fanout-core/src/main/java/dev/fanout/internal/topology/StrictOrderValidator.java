@@ -5,7 +5,7 @@ import dev.fanout.ChildSpec;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
 import dev.fanout.StreamSpec.Partitioner;
-import dev.fanout.spi.Layout;
+import dev.fanout.internal.store.Layout;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Optional;

@@ -3,7 +3,7 @@ package dev.fanout.internal.topology;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.StartRefusedException;
-import dev.fanout.spi.Layout;
+import dev.fanout.internal.store.Layout;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -10,7 +10,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.Upcaster;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.runtime.FailureText;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.LogRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

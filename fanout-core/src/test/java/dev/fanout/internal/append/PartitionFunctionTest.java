@@ -7,7 +7,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.StreamSpec;
 import dev.fanout.StreamSpec.Partitioner;
 import dev.fanout.internal.runtime.Randomly;
-import dev.fanout.spi.Layout;
+import dev.fanout.internal.store.Layout;
 import java.time.Duration;
 import java.util.Random;
 import java.util.Set;

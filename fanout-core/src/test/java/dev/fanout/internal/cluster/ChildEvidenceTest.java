@@ -4,8 +4,8 @@ package dev.fanout.internal.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.internal.cursor.Records;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.internal.Promotions.Read;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Promotions.Read;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.LongStream;

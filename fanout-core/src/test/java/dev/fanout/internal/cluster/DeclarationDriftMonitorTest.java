@@ -4,7 +4,7 @@ package dev.fanout.internal.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.fanout.spi.Layout;
+import dev.fanout.internal.store.Layout;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.fanout.internal.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.fanout.spi.Leases.Node;
+import dev.fanout.internal.store.Leases.Node;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

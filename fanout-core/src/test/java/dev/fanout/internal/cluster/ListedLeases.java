@@ -2,9 +2,9 @@
 package dev.fanout.internal.cluster;
 
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Leases;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Leases;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;

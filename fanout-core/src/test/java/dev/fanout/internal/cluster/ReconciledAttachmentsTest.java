@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.internal.cluster.Reconciler.Job;
 import dev.fanout.internal.runtime.TestPlatform;
-import dev.fanout.spi.Lease;
+import dev.fanout.internal.store.Lease;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;

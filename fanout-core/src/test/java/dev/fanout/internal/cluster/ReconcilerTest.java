@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Settings;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.runtime.TestPlatform;
-import dev.fanout.spi.Lease;
+import dev.fanout.internal.store.Lease;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

@@ -6,8 +6,8 @@ import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.failure.ItemFailures;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Claims.Line;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Claims.InstanceQueue;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
@@ -33,8 +33,8 @@ final class CallScript {
         lastCalls.serveSeveral(List.of(), 0);
     }
 
-    static Line line(long instance) {
-        return new Line(instance, "tenant", "instance" + instance);
+    static InstanceQueue line(long instance) {
+        return new InstanceQueue(instance, "tenant", "instance" + instance);
     }
 
     /** Returns an item of a new entity. */

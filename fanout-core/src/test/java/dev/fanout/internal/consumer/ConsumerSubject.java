@@ -6,8 +6,8 @@ import dev.fanout.Settings;
 import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.failure.ItemFailures;
 import dev.fanout.internal.runtime.FailureVerdictTest;
-import dev.fanout.spi.Claims.Line;
-import dev.fanout.spi.Platform;
+import dev.fanout.internal.store.Claims.InstanceQueue;
+import dev.fanout.internal.store.Platform;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -28,7 +28,7 @@ public final class ConsumerSubject implements FailureVerdictTest.Subject {
     @Override
     public boolean failed(long entity, Outcome outcome) {
         long now = platform.nanoTime();
-        return switch (classifier.failed(new Line(1, "tenant", "instance"), entity, outcome, now, now)) {
+        return switch (classifier.failed(new InstanceQueue(1, "tenant", "instance"), entity, outcome, now, now)) {
             case UNDECIDED -> false;
             case COUNTED -> countedFailures.merge(entity, 1, Integer::sum) >= attempts;
             case POISON -> true;

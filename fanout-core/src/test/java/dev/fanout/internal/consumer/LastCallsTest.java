@@ -3,7 +3,7 @@ package dev.fanout.internal.consumer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.fanout.spi.internal.ItemRetries.Failing;
+import dev.fanout.internal.store.ItemRetries.Failing;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;

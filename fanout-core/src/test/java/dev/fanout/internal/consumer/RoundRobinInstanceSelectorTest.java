@@ -4,8 +4,8 @@ package dev.fanout.internal.consumer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.internal.consumer.RoundRobinInstanceSelector.ClaimMode;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Claims.Line;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Claims.InstanceQueue;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -13,9 +13,9 @@ import org.junit.jupiter.api.Test;
 
 class RoundRobinInstanceSelectorTest {
 
-    private static final Line A = line(1);
-    private static final Line B = line(2);
-    private static final Line C = line(3);
+    private static final InstanceQueue A = line(1);
+    private static final InstanceQueue B = line(2);
+    private static final InstanceQueue C = line(3);
 
     private final RoundRobinInstanceSelector instanceSelector = new RoundRobinInstanceSelector(line -> true);
 
@@ -25,7 +25,7 @@ class RoundRobinInstanceSelectorTest {
         instanceSelector.claimed(
                 instanceSelector.next(ClaimMode.BULK, 10, Set.of(), line -> true), List.of(), false, ClaimMode.BULK);
 
-        List<Line> odd = instanceSelector.next(ClaimMode.BULK_RETRY, 10, Set.of(), line -> true);
+        List<InstanceQueue> odd = instanceSelector.next(ClaimMode.BULK_RETRY, 10, Set.of(), line -> true);
         assertThat(odd).containsExactlyInAnyOrder(A, B);
         instanceSelector.claimed(odd, List.of(item(A)), false, ClaimMode.BULK_RETRY);
 
@@ -80,7 +80,7 @@ class RoundRobinInstanceSelectorTest {
     void a_line_in_which_nothing_is_found_either_way_is_forgotten() {
         instanceSelector.found(List.of(A), true);
         for (ClaimMode claimMode : List.of(ClaimMode.BULK, ClaimMode.BULK_RETRY, ClaimMode.SINGLE)) {
-            List<Line> lines = instanceSelector.next(claimMode, 1, Set.of(), line -> true);
+            List<InstanceQueue> lines = instanceSelector.next(claimMode, 1, Set.of(), line -> true);
             assertThat(lines).containsExactly(A);
             instanceSelector.claimed(lines, List.of(), false, claimMode);
         }
@@ -89,11 +89,11 @@ class RoundRobinInstanceSelectorTest {
                 .isEmpty();
     }
 
-    private static Line line(long no) {
-        return new Line(no, "default", "line-" + no);
+    private static InstanceQueue line(long no) {
+        return new InstanceQueue(no, "default", "line-" + no);
     }
 
-    private static Claim item(Line line) {
+    private static Claim item(InstanceQueue line) {
         return new Claim(line.no(), 1, 1, 1, 1, 0);
     }
 }

@@ -15,11 +15,11 @@ import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.TestPlatform;
 import dev.fanout.internal.runtime.WorkerRunner;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Blocked;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Parking;
+import dev.fanout.internal.store.Cursors.Blocked;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Cursors.Parking;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -263,7 +263,7 @@ class CursorWorkerTest {
                 .containsExactly(new Blocked(1, 1, "odd", 1, 0, false, false, null));
         assertThat(ledger.parking)
                 .flatExtracting(Parking::parked)
-                .containsExactly(new Aside(1, 1, 0, false), new Aside(1, 2, 2, false));
+                .containsExactly(new ParkedRecord(1, 1, 0, false), new ParkedRecord(1, 2, 2, false));
     }
 
     private CursorWorker start() {

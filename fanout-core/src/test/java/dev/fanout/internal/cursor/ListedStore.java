@@ -7,30 +7,30 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.ParkedEntity;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Attachments;
-import dev.fanout.spi.Claims;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.Distances;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.History;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Leases;
-import dev.fanout.spi.Log;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Outbox;
-import dev.fanout.spi.Parked;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.Queues;
-import dev.fanout.spi.Retention;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.Tenants;
-import dev.fanout.spi.UnreadableException;
-import dev.fanout.spi.Wakes;
+import dev.fanout.internal.store.Appends;
+import dev.fanout.internal.store.Attachments;
+import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.Lag;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Notifications;
+import dev.fanout.internal.store.Outbox;
+import dev.fanout.internal.store.Parked;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.Queues;
+import dev.fanout.internal.store.Retention;
+import dev.fanout.internal.store.StaleStateException;
+import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.StreamPartition;
+import dev.fanout.internal.store.Tenants;
+import dev.fanout.internal.store.UnreadableException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -79,7 +79,7 @@ public final class ListedStore implements Store<Object> {
         }
 
         @Override
-        public Slab read(StreamPartition partition, long from, int limit, long bytes, Duration delay) {
+        public Batch read(StreamPartition partition, long from, int limit, long bytes, Duration delay) {
             reads++;
             if (down) {
                 throw new StoreUnavailableException("down", null);
@@ -99,7 +99,7 @@ public final class ListedStore implements Store<Object> {
                     .findFirst()
                     .map(next -> Duration.between(due, next.committedAt()))
                     .filter(wait -> !wait.isNegative() && !wait.isZero());
-            return new Slab(ready, dueIn);
+            return new Batch(ready, dueIn);
         }
 
         @Override
@@ -146,7 +146,7 @@ public final class ListedStore implements Store<Object> {
         }
 
         @Override
-        public void advance(Advance advance) {
+        public void advance(Checkpoint advance) {
             interrupted |= Thread.currentThread().isInterrupted();
             if (failures > 0) {
                 failures--;
@@ -156,7 +156,7 @@ public final class ListedStore implements Store<Object> {
                 throw new FencedException(advance.lease());
             }
             if (!stored.equals(advance.from())) {
-                throw new ForgottenException("the ledger stands at " + stored);
+                throw new StaleStateException("the ledger stands at " + stored);
             }
             stored = advance.to();
             gates.putAll(advance.gates());
@@ -195,7 +195,7 @@ public final class ListedStore implements Store<Object> {
         }
 
         @Override
-        public long request(Attachment attachment, Optional<EntityRef> entity, Wish wish) {
+        public long request(Attachment attachment, Optional<EntityRef> entity, Action wish) {
             return 0;
         }
 
@@ -256,7 +256,7 @@ public final class ListedStore implements Store<Object> {
     }
 
     @Override
-    public Distances distances() {
+    public Lag lag() {
         throw new UnsupportedOperationException();
     }
 
@@ -281,7 +281,7 @@ public final class ListedStore implements Store<Object> {
     }
 
     @Override
-    public Wakes wakes() {
+    public Notifications notifications() {
         throw new UnsupportedOperationException();
     }
 

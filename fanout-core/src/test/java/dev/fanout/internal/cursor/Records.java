@@ -5,7 +5,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Payload;
 import dev.fanout.internal.json.Jackson3Codec;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.LogRecord;
 import java.time.Instant;
 import java.util.Map;
 import java.util.UUID;

@@ -10,8 +10,8 @@ import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.failure.RetryTracker;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.FailureVerdictTest;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Platform;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Platform;
 
 /** Drives a {@link RetryTracker} as a cursor does, one event per step. */
 public final class ChildSubject implements FailureVerdictTest.Subject {

@@ -3,7 +3,7 @@ package dev.fanout.internal.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.fanout.spi.Cursors.Gate;
+import dev.fanout.internal.store.Cursors.Gate;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

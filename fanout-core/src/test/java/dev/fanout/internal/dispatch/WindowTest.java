@@ -6,10 +6,10 @@ import static dev.fanout.internal.dispatch.DispatchFixture.events;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Outcome;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Blocked;
-import dev.fanout.spi.Cursors.Gate;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.Cursors.Blocked;
+import dev.fanout.internal.store.Cursors.Gate;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.LogRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -76,7 +76,7 @@ class WindowTest {
 
         assertThat(window.isUrgent()).isTrue();
         CheckpointContent content = partition.checkpoint();
-        assertThat(content.parking().parked()).extracting(Aside::version).containsExactly(1L, 2L);
+        assertThat(content.parking().parked()).extracting(ParkedRecord::version).containsExactly(1L, 2L);
         assertThat(content.position).isEqualTo(2);
         assertThat(window.isUrgent()).isFalse();
     }
@@ -88,7 +88,7 @@ class WindowTest {
 
         assertThat(partition.take()).isNull();
         assertThat(partition.checkpoint().parking().parked())
-                .extracting(Aside::version)
+                .extracting(ParkedRecord::version)
                 .containsExactly(2L);
     }
 

@@ -8,7 +8,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.TestPlatform;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.LogRecord;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.time.Duration;

@@ -10,8 +10,8 @@ import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
-import dev.fanout.spi.Distances;
-import dev.fanout.spi.Platform;
+import dev.fanout.internal.store.Lag;
+import dev.fanout.internal.store.Platform;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -32,7 +32,7 @@ class StoreProblemReporterTest {
             Worker.class, (proxy, method, args) -> method.getName().equals("step") ? NextStep.ON_SIGNAL : "child=a");
     private final Platform platform =
             proxy(Platform.class, (proxy, method, args) -> method.getName().equals("nanoTime") ? nanos : null);
-    private final Distances distances = proxy(Distances.class, (proxy, method, args) -> calls.add(method.getName()));
+    private final Lag distances = proxy(Lag.class, (proxy, method, args) -> calls.add(method.getName()));
 
     @Test
     void a_problem_is_reported_renewed_and_resolved() throws Exception {

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.Settings;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.StreamPartition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -10,9 +10,9 @@ import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.failure.RetryTracker;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.FailureVerdictTest;
-import dev.fanout.spi.Blocks.Block;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Platform;
+import dev.fanout.internal.store.Blocks.Block;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Platform;
 
 /** Drives a {@link FilterRetryState} as a queue's cursor does. */
 public final class FilterSubject implements FailureVerdictTest.Subject {

@@ -4,11 +4,11 @@ package dev.fanout.internal.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.internal.runtime.Randomly;
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.Frontier.Range;
-import dev.fanout.spi.Outbox.Placed;
-import dev.fanout.spi.Outbox.Publication;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.Frontier.Range;
+import dev.fanout.internal.store.Outbox.Placed;
+import dev.fanout.internal.store.Outbox.Publication;
+import dev.fanout.internal.store.StreamPartition;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;

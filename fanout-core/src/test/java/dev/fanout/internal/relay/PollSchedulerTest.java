@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 import dev.fanout.Settings;
 import dev.fanout.WakeMode;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.spi.Outbox.Publication;
-import dev.fanout.spi.Wakes;
+import dev.fanout.internal.store.Notifications;
+import dev.fanout.internal.store.Outbox.Publication;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
@@ -250,7 +250,7 @@ class PollSchedulerTest {
         }
     }
 
-    private static final class Lane implements Wakes {
+    private static final class Lane implements Notifications {
 
         static final long HORIZON = 77;
 
@@ -271,7 +271,7 @@ class PollSchedulerTest {
         }
 
         @Override
-        public void listen(Hearer hearer) {}
+        public void listen(Listener hearer) {}
 
         @Override
         public void stop() {}

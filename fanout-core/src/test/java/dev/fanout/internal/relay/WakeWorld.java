@@ -2,8 +2,8 @@
 package dev.fanout.internal.relay;
 
 import dev.fanout.Settings;
-import dev.fanout.spi.Outbox.Publication;
-import dev.fanout.spi.Wakes;
+import dev.fanout.internal.store.Notifications;
+import dev.fanout.internal.store.Outbox.Publication;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -15,7 +15,7 @@ import java.util.OptionalLong;
  * Appends that try the wake lock and notify or keep silent, beside a relay with a real {@link PollScheduler} and no backstop:
  * what {@code docs/models/wake.py} is in Python.
  */
-final class WakeWorld implements Interleavings.World, Wakes {
+final class WakeWorld implements Interleavings.World, Notifications {
 
     /** Which safeguard is missing. */
     enum Broken {
@@ -209,7 +209,7 @@ final class WakeWorld implements Interleavings.World, Wakes {
     }
 
     @Override
-    public void listen(Hearer hearer) {
+    public void listen(Listener hearer) {
         throw new UnsupportedOperationException();
     }
 

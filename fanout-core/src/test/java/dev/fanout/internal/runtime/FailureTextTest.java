@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.CodecException;
 import dev.fanout.OutageException;
-import dev.fanout.spi.Causes;
+import dev.fanout.internal.store.Causes;
 import java.net.ConnectException;
 import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.FanoutListener;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.spi.Platform;
+import dev.fanout.internal.store.Platform;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

@@ -4,7 +4,7 @@ package dev.fanout.internal.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.FanoutListener;
-import dev.fanout.spi.Platform;
+import dev.fanout.internal.store.Platform;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Rate;
 import dev.fanout.RateLimits.Target;
-import dev.fanout.spi.Leases.Node;
+import dev.fanout.internal.store.Leases.Node;
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
 import java.util.List;

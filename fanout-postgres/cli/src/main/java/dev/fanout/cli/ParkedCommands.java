@@ -5,7 +5,7 @@ import dev.fanout.Children;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.ParkedEntity;
-import dev.fanout.spi.internal.DiscardRefusals;
+import dev.fanout.internal.problem.DiscardRefusals;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

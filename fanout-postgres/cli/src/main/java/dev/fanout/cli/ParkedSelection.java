@@ -5,7 +5,7 @@ import dev.fanout.Children;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntities;
 import dev.fanout.ParkedEntity;
-import dev.fanout.spi.internal.DeliveryTrace;
+import dev.fanout.internal.bridge.DeliveryTrace;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;

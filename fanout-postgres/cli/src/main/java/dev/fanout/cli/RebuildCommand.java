@@ -6,7 +6,7 @@ import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.spi.internal.OrderedHistory;
+import dev.fanout.internal.store.OrderedHistory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;

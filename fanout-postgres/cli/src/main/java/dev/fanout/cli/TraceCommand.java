@@ -6,7 +6,7 @@ import dev.fanout.Event;
 import dev.fanout.HistoryPage;
 import dev.fanout.Inspector;
 import dev.fanout.ParkedEntity;
-import dev.fanout.spi.internal.DeliveryTrace;
+import dev.fanout.internal.bridge.DeliveryTrace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -3,7 +3,7 @@ package dev.fanout.cli;
 
 import dev.fanout.StartRefusedException;
 import dev.fanout.documents.Documents;
-import dev.fanout.spi.internal.RefusalReason;
+import dev.fanout.internal.problem.RefusalReason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;

@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.EntityRef;
-import dev.fanout.spi.internal.RemedyText;
-import dev.fanout.spi.internal.TimerProblems;
+import dev.fanout.internal.problem.RemedyText;
+import dev.fanout.internal.problem.TimerProblems;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Status;
 import dev.fanout.Status.Severity;
-import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.internal.problem.ProblemKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,7 +4,7 @@ package dev.fanout.console;
 import dev.fanout.Children;
 import dev.fanout.EntityRef;
 import dev.fanout.Rebuilds;
-import dev.fanout.spi.internal.DiscardRefusals;
+import dev.fanout.internal.problem.DiscardRefusals;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -7,7 +7,7 @@ import dev.fanout.HistoryPage;
 import dev.fanout.Inspector;
 import dev.fanout.ParkedEntity;
 import dev.fanout.Status;
-import dev.fanout.spi.internal.DeliveryTrace;
+import dev.fanout.internal.bridge.DeliveryTrace;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

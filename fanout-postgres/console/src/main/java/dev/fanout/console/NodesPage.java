@@ -2,8 +2,8 @@
 package dev.fanout.console;
 
 import dev.fanout.Inspector.NodeStatus;
-import dev.fanout.spi.internal.NodeLiveness;
-import dev.fanout.spi.internal.NodeLiveness.Observed;
+import dev.fanout.internal.store.NodeLiveness;
+import dev.fanout.internal.store.NodeLiveness.Observed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

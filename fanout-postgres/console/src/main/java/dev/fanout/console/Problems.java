@@ -4,7 +4,7 @@ package dev.fanout.console;
 import dev.fanout.Children;
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
-import dev.fanout.spi.internal.ProblemTree;
+import dev.fanout.internal.problem.ProblemTree;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;

@@ -4,7 +4,7 @@ package dev.fanout.console;
 import dev.fanout.Fanout;
 import dev.fanout.Inspector;
 import dev.fanout.Status;
-import dev.fanout.spi.internal.ProblemTree;
+import dev.fanout.internal.problem.ProblemTree;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;

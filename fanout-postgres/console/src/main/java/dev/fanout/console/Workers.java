@@ -2,7 +2,7 @@
 package dev.fanout.console;
 
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.spi.internal.FanoutThread;
+import dev.fanout.internal.bridge.FanoutThread;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;

@@ -2,7 +2,7 @@
 package dev.fanout.jdbc.internal;
 
 import dev.fanout.FanoutException;
-import dev.fanout.spi.Appends;
+import dev.fanout.internal.store.Appends;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;

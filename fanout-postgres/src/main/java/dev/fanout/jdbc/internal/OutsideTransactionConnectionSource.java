@@ -2,7 +2,7 @@
 package dev.fanout.jdbc.internal;
 
 import dev.fanout.FanoutException;
-import dev.fanout.spi.internal.FanoutThread;
+import dev.fanout.internal.bridge.FanoutThread;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

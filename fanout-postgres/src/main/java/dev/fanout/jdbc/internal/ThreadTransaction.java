@@ -2,8 +2,8 @@
 package dev.fanout.jdbc.internal;
 
 import dev.fanout.EntityRef;
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Appends.EntityAppend;
+import dev.fanout.internal.store.Appends;
+import dev.fanout.internal.store.Appends.EntityAppend;
 import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.BitSet;

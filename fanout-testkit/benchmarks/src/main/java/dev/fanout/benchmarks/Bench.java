@@ -3,8 +3,8 @@ package dev.fanout.benchmarks;
 
 import dev.fanout.Codec;
 import dev.fanout.Settings;
+import dev.fanout.internal.store.Declaration;
 import dev.fanout.postgres.PostgresStore;
-import dev.fanout.spi.Declaration;
 import dev.fanout.testkit.DatabaseTemplate;
 import dev.fanout.testkit.EmbeddedPostgres;
 import dev.fanout.testkit.TestDatabase;

@@ -1,25 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.internal;
 
-import dev.fanout.spi.Attachments;
-import dev.fanout.spi.Claims;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.Distances;
-import dev.fanout.spi.Erasures;
-import dev.fanout.spi.History;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Leases;
-import dev.fanout.spi.Log;
-import dev.fanout.spi.Outbox;
-import dev.fanout.spi.Parked;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.Queues;
-import dev.fanout.spi.RebuildRequests;
-import dev.fanout.spi.Repartitioning;
-import dev.fanout.spi.Retention;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.Tenants;
-import dev.fanout.spi.Wakes;
+import dev.fanout.internal.store.Attachments;
+import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.Erasures;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.Lag;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.Notifications;
+import dev.fanout.internal.store.Outbox;
+import dev.fanout.internal.store.Parked;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.Queues;
+import dev.fanout.internal.store.RebuildRequests;
+import dev.fanout.internal.store.Repartitioning;
+import dev.fanout.internal.store.Retention;
+import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Tenants;
 import java.util.Optional;
 
 /**
@@ -107,8 +107,8 @@ public abstract class ForwardingStore<T> implements Store<T> {
     }
 
     @Override
-    public Distances distances() {
-        return store.distances();
+    public Lag lag() {
+        return store.lag();
     }
 
     @Override
@@ -137,8 +137,8 @@ public abstract class ForwardingStore<T> implements Store<T> {
     }
 
     @Override
-    public Wakes wakes() {
-        return store.wakes();
+    public Notifications notifications() {
+        return store.notifications();
     }
 
     @Override

@@ -7,9 +7,9 @@ import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.State;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.StartRefusedException;
-import dev.fanout.spi.internal.engine.EngineAccess;
-import dev.fanout.spi.internal.engine.ManagedStore;
-import dev.fanout.spi.internal.engine.TestResets;
+import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.ManagedStore;
+import dev.fanout.internal.bridge.TestResets;
 import java.util.ArrayList;
 import java.util.List;
 

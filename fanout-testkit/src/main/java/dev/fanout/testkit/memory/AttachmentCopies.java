@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.internal.store.Layout.Attachment;
 import java.time.Duration;
 import java.util.Set;
 

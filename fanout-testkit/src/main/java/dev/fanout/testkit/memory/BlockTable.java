@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.Blocks.Block;
-import dev.fanout.spi.Blocks.Decided;
+import dev.fanout.internal.store.Blocks.Block;
+import dev.fanout.internal.store.Blocks.Decided;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;

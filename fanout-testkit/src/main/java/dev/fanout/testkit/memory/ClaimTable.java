@@ -3,12 +3,12 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.InstanceSpec;
 import dev.fanout.InstanceSpec.Policy;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Claims.Holding;
-import dev.fanout.spi.Erasures;
-import dev.fanout.spi.internal.ItemRetries.Requeued;
-import dev.fanout.spi.internal.SelectiveClaims.ClaimKind;
-import dev.fanout.spi.internal.StoredCauses;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Claims.Holding;
+import dev.fanout.internal.store.Erasures;
+import dev.fanout.internal.store.ItemRetries.Requeued;
+import dev.fanout.internal.store.SelectiveClaims.ClaimKind;
+import dev.fanout.internal.store.StoredCauses;
 import dev.fanout.testkit.memory.QueueTable.QueuedItem;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.Layout;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.StaleStateException;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
@@ -79,14 +79,14 @@ final class CursorTable {
     void check(int attachment, int partition, Cursor from) {
         Cursor head = cursor(new CursorKey(attachment, partition));
         if (head.step() != from.step() || head.position() != from.position()) {
-            throw new ForgottenException("the cursor of attachment " + attachment + ", partition " + partition
+            throw new StaleStateException("the cursor of attachment " + attachment + ", partition " + partition
                     + " is at checkpoint " + head.step() + ", position " + head.position() + ", not at checkpoint "
                     + from.step()
                     + ", position " + from.position() + "; nothing was written");
         }
     }
 
-    void advance(Advance checkpoint) {
+    void advance(Checkpoint checkpoint) {
         Layout.Attachment attachment = checkpoint.attachment();
         undoLog.put(cursors, new CursorKey(attachment.no(), checkpoint.partition()), checkpoint.to());
         checkpoint

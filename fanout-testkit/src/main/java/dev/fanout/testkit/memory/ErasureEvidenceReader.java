@@ -2,12 +2,12 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.Rebuild;
-import dev.fanout.spi.Attachments.Stored;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.internal.ErasureEvidence.ErasedTypes;
-import dev.fanout.spi.internal.ErasureEvidence.OfChild;
-import dev.fanout.spi.internal.ErasureEvidence.OfQueue;
+import dev.fanout.internal.store.Attachments.Stored;
+import dev.fanout.internal.store.ErasureEvidence.ErasedTypes;
+import dev.fanout.internal.store.ErasureEvidence.OfChild;
+import dev.fanout.internal.store.ErasureEvidence.OfQueue;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.testkit.memory.ErasureTable.ErasureRow;
 import java.util.ArrayList;
 import java.util.List;

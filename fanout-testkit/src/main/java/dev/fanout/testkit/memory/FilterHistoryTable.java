@@ -2,8 +2,8 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.Filter;
-import dev.fanout.spi.internal.FilterHistories;
-import dev.fanout.spi.internal.FilterHistories.FilterHistory;
+import dev.fanout.internal.store.FilterHistories;
+import dev.fanout.internal.store.FilterHistories.FilterHistory;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;

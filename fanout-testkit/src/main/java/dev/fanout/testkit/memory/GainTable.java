@@ -2,14 +2,14 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.ChildSpec.Kind;
-import dev.fanout.spi.Attachments.State;
-import dev.fanout.spi.Attachments.Stored;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.internal.Gains;
-import dev.fanout.spi.internal.Gains.Gain;
+import dev.fanout.internal.store.Attachments.State;
+import dev.fanout.internal.store.Attachments.Stored;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.Gains;
+import dev.fanout.internal.store.Gains.Gain;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.StreamPartition;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

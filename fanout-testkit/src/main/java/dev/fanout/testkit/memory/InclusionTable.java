@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.internal.Inclusions;
+import dev.fanout.internal.store.Inclusions;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;

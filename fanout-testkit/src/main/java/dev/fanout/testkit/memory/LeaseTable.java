@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Leases.Held;
-import dev.fanout.spi.Leases.Node;
-import dev.fanout.spi.internal.CrashNotes.Crashes;
+import dev.fanout.internal.store.CrashNotes.Crashes;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Leases.Held;
+import dev.fanout.internal.store.Leases.Node;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;

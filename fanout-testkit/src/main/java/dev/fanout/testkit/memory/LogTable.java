@@ -2,12 +2,12 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.Codec;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.History.Ahead;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Repartitioning;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.History.Ahead;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Repartitioning;
+import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -50,7 +50,7 @@ final class LogTable {
 
         /** Returns this parked or undecided event as it is stored after moving to another partition. */
         LogRow moved() {
-            return position >= Aside.OF_HISTORY
+            return position >= ParkedRecord.OF_HISTORY
                     ? this
                     : new LogRow(event.version() - Repartitioning.MOVED, committedAt, event, tenantSequence, replayed);
         }

@@ -2,12 +2,12 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.Status.Problem;
-import dev.fanout.spi.Causes;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.internal.AcceptedLosses;
-import dev.fanout.spi.internal.ProblemKind;
-import dev.fanout.spi.internal.StoredCauses;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.store.AcceptedLosses;
+import dev.fanout.internal.store.Causes;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.StoredCauses;
 import java.util.stream.Stream;
 
 /** Implements {@link AcceptedLosses} in memory. */

@@ -3,9 +3,9 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.Entity;
 import dev.fanout.EntityRef;
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.internal.OrderedBatches;
+import dev.fanout.internal.store.Appends;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.OrderedBatches;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;

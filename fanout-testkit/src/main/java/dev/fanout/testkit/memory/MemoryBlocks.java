@@ -3,11 +3,11 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
-import dev.fanout.spi.Blocks;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Parked.Wish;
-import dev.fanout.spi.internal.BoundedUnparking;
-import dev.fanout.spi.internal.ParkedSelections;
+import dev.fanout.internal.store.Blocks;
+import dev.fanout.internal.store.BoundedUnparking;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.ParkedSelections;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -73,8 +73,8 @@ record MemoryBlocks(MemoryDatabase database, NodeConnection nodeConnection, Stor
     }
 
     @Override
-    public long unpark(String queue, String tenant, String id, Optional<EntityRef> entity, Wish action) {
-        long discards = action == Wish.DISCARD ? Long.MAX_VALUE : 0;
+    public long unpark(String queue, String tenant, String id, Optional<EntityRef> entity, Action action) {
+        long discards = action == Action.DISCARD ? Long.MAX_VALUE : 0;
         return unparkUntil(queue, tenant, id, entity, ParkedSelections.UNBOUNDED, discards);
     }
 

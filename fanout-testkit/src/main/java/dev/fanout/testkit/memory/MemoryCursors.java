@@ -3,18 +3,18 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Status.Problem;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Forward;
-import dev.fanout.spi.Cursors.Gate;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.internal.GateCommits;
-import dev.fanout.spi.internal.ProblemKind;
-import dev.fanout.spi.internal.engine.DeliveryTransaction;
+import dev.fanout.internal.bridge.DeliveryTransaction;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.Forward;
+import dev.fanout.internal.store.Cursors.Gate;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.GateCommits;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.StaleStateException;
+import dev.fanout.internal.store.StreamPartition;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -85,14 +85,14 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
     }
 
     @Override
-    public void advance(Advance advance) {
+    public void advance(Checkpoint advance) {
         nodeConnection.writeAsync(() -> {
             write(advance);
             return true;
         });
     }
 
-    private void write(Advance advance) {
+    private void write(Checkpoint advance) {
         database.leases.fence(advance.lease());
         if (!database.layout.attached(advance.attachment())) {
             throw new FencedException(advance.lease());
@@ -115,7 +115,7 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
         publish(forwarded);
     }
 
-    private void writeGate(Advance advance) {
+    private void writeGate(Checkpoint advance) {
         Layout.Attachment attachment = advance.attachment();
         require(database.cursors.cursor(attachment, advance.partition()).step()
                 >= advance.from().step());
@@ -128,19 +128,19 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
         database.cursors.recordApplied(attachment, advance.gates());
     }
 
-    private boolean hasReached(Advance advance, long entity, long version) {
+    private boolean hasReached(Checkpoint advance, long entity, long version) {
         return gate(advance.attachment(), entity).version() >= version
                 || database.entities.event(entity, version).isEmpty();
     }
 
     private static void require(boolean isAsAssumed) {
         if (!isAsAssumed) {
-            throw new ForgottenException("a gate or the cursor is not as the delivery assumed; nothing was written");
+            throw new StaleStateException("a gate or the cursor is not as the delivery assumed; nothing was written");
         }
     }
 
     /** Allocates outbox ids for forwarded events in position order, in a transaction that commits immediately. */
-    private List<OutboxTable.OutboxRow> forwarded(Advance advance) {
+    private List<OutboxTable.OutboxRow> forwarded(Checkpoint advance) {
         List<Forward> inOrder = advance.forwarded().stream()
                 .sorted(Comparator.comparingLong(Forward::position))
                 .toList();
@@ -149,7 +149,7 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
             LogTable.LogRow record = database.log
                     .at(advance.attachment().stream(), advance.partition(), forward.position())
                     .or(() -> database.parked.event(advance.attachment(), forward.entityNo(), forward.version()))
-                    .orElseThrow(() -> new ForgottenException(
+                    .orElseThrow(() -> new StaleStateException(
                             "child " + advance.attachment().child()
                                     + " was to forward position " + forward.position()
                                     + ", which the log no longer holds; nothing was written"));
@@ -168,11 +168,11 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
                 .forEach(database.wakes::appended);
     }
 
-    private void requireDelivered(Advance advance) {
+    private void requireDelivered(Checkpoint advance) {
         StreamPartition at = new StreamPartition(advance.attachment().stream(), advance.partition());
         advance.last().ifPresent(last -> {
             if (!database.log.holds(at, last)) {
-                throw new ForgottenException("the log of " + at + " does not hold event "
+                throw new StaleStateException("the log of " + at + " does not hold event "
                         + last.event().id() + " at " + last.position() + " any more; nothing was written");
             }
         });
@@ -185,7 +185,7 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
     @Override
     public boolean advance(String child, Delivery<MemoryTransaction> delivery) throws Exception {
         try (MemoryTransaction tx = nodeConnection.read(database::begin)) {
-            Advance checkpoint = delivery.in(tx);
+            Checkpoint checkpoint = delivery.in(tx);
             if (checkpoint == null) {
                 return false;
             }

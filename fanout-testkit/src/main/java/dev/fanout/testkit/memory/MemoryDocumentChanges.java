@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.internal.PendingChanges;
+import dev.fanout.internal.store.PendingChanges;
 import dev.fanout.testkit.internal.DocumentChangeRows;
 import java.time.Duration;
 import java.time.Instant;

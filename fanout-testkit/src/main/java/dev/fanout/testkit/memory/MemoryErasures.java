@@ -2,15 +2,15 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.EntityRef;
-import dev.fanout.spi.Appends.EntityAppend;
-import dev.fanout.spi.Appends.NewEvent;
-import dev.fanout.spi.Appends.Route;
-import dev.fanout.spi.Blocks.Block;
-import dev.fanout.spi.Erasures;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.internal.ErasureEvidence;
-import dev.fanout.spi.internal.StoredCauses;
+import dev.fanout.internal.store.Appends.EntityAppend;
+import dev.fanout.internal.store.Appends.NewEvent;
+import dev.fanout.internal.store.Appends.Route;
+import dev.fanout.internal.store.Blocks.Block;
+import dev.fanout.internal.store.ErasureEvidence;
+import dev.fanout.internal.store.Erasures;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.StoredCauses;
 import dev.fanout.testkit.memory.ErasureTable.ErasureRow;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.internal.AttemptLimit;
-import dev.fanout.spi.internal.EventAttempts;
+import dev.fanout.internal.store.AttemptLimit;
+import dev.fanout.internal.store.EventAttempts;
+import dev.fanout.internal.store.Layout.Attachment;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

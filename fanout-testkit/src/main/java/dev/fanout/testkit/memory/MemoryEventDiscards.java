@@ -2,10 +2,10 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.EntityRef;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Leases;
-import dev.fanout.spi.internal.EventDiscards;
+import dev.fanout.internal.store.EventDiscards;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Leases;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

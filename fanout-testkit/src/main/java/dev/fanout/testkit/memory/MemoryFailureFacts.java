@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.internal.FailureFacts;
+import dev.fanout.internal.store.FailureFacts;
+import dev.fanout.internal.store.Layout.Attachment;
 import java.util.List;
 
 /** Implements {@link FailureFacts} in memory. */

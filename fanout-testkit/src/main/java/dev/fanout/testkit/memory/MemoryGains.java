@@ -2,11 +2,11 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.Status.Problem;
-import dev.fanout.spi.Erasures;
-import dev.fanout.spi.History.Place;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.internal.Gains;
-import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.store.Erasures;
+import dev.fanout.internal.store.Gains;
+import dev.fanout.internal.store.History.Place;
+import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.testkit.memory.GainTable.Row;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -3,10 +3,10 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.EntityRef;
 import dev.fanout.HistoryPolicy;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.internal.HistoryPolicies;
+import dev.fanout.internal.store.HistoryPolicies;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Lease;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -2,12 +2,12 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.StreamSpec;
-import dev.fanout.spi.History.Order;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.internal.InclusionRules;
-import dev.fanout.spi.internal.Inclusions;
+import dev.fanout.internal.store.History.Order;
+import dev.fanout.internal.store.InclusionRules;
+import dev.fanout.internal.store.Inclusions;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.InclusionTable.Row;
 import java.util.ArrayList;
 import java.util.List;

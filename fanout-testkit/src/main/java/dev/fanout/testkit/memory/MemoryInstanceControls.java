@@ -2,9 +2,9 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.Queue.InstanceStatus;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.internal.InstanceControls;
-import dev.fanout.spi.internal.SelectiveClaims;
+import dev.fanout.internal.store.InstanceControls;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.SelectiveClaims;
 import dev.fanout.testkit.memory.ClaimTable.ItemState;
 import dev.fanout.testkit.memory.ClaimTable.UnsettledItem;
 import dev.fanout.testkit.memory.QueueTable.InstanceRow;

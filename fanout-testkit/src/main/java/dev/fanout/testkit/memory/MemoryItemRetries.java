@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Claims.Line;
-import dev.fanout.spi.internal.ItemRetries;
-import dev.fanout.spi.internal.SelectiveClaims;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Claims.InstanceQueue;
+import dev.fanout.internal.store.ItemRetries;
+import dev.fanout.internal.store.SelectiveClaims;
 import dev.fanout.testkit.memory.QueueTable.InstanceRow;
 import java.time.Duration;
 import java.time.Instant;
@@ -111,7 +111,8 @@ record MemoryItemRetries(MemoryDatabase database, NodeConnection nodeConnection)
                 .failingSince(row.no())
                 .filter(any -> !failed.isEmpty())
                 .map(since -> new Failing(
-                        new Line(row.no(), row.spec().tenant(), row.spec().id()),
+                        new InstanceQueue(
+                                row.no(), row.spec().tenant(), row.spec().id()),
                         failed.size(),
                         Duration.between(
                                 Collections.max(

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Leases;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.internal.CrashNotes;
-import dev.fanout.spi.internal.SharedPolls;
+import dev.fanout.internal.store.CrashNotes;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.SharedPolls;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -21,7 +21,7 @@ final class MemoryLeases implements Leases, SharedPolls, CrashNotes {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
-    private final MemoryWakes self;
+    private final MemoryNotifications self;
     private final StoreConfig storeConfig;
     private final Platform platform;
     private final Set<Integer> sharedPolls = ConcurrentHashMap.newKeySet();
@@ -32,7 +32,7 @@ final class MemoryLeases implements Leases, SharedPolls, CrashNotes {
     MemoryLeases(
             MemoryDatabase database,
             NodeConnection nodeConnection,
-            MemoryWakes self,
+            MemoryNotifications self,
             StoreConfig storeConfig,
             Platform platform) {
         this.storeConfig = storeConfig;

@@ -3,13 +3,13 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Log;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.internal.LogHeads;
-import dev.fanout.spi.internal.LogProbes;
+import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.LogHeads;
+import dev.fanout.internal.store.LogProbes;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -36,7 +36,7 @@ final class MemoryLog implements Log, LogHeads, LogProbes {
     }
 
     @Override
-    public Slab read(StreamPartition partition, long from, int limit, long bytes, Duration delay) {
+    public Batch read(StreamPartition partition, long from, int limit, long bytes, Duration delay) {
         return nodeConnection.read(() -> {
             Instant due =
                     delay.isZero() ? Instant.MAX : database.clock.instant().minus(delay);
@@ -44,7 +44,7 @@ final class MemoryLog implements Log, LogHeads, LogProbes {
             long left = bytes;
             for (LogTable.LogRow row : database.log.from(partition, from)) {
                 if (row.committedAt().isAfter(due)) {
-                    return new Slab(records, Optional.of(Duration.between(due, row.committedAt())));
+                    return new Batch(records, Optional.of(Duration.between(due, row.committedAt())));
                 }
                 left -= row.event().size();
                 if (records.size() == limit || (left < 0 && !records.isEmpty())) {
@@ -52,7 +52,7 @@ final class MemoryLog implements Log, LogHeads, LogProbes {
                 }
                 records.add(row.record(storeConfig.codec()));
             }
-            return new Slab(records, Optional.empty());
+            return new Batch(records, Optional.empty());
         });
     }
 

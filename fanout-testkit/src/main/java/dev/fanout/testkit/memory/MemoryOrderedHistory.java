@@ -2,11 +2,11 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.StreamSpec.Partitioner;
-import dev.fanout.spi.History.Place;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Rebuilding;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.internal.OrderedHistory;
+import dev.fanout.internal.store.History.Place;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Rebuilding;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.OrderedHistory;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Outbox;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Outbox;
+import dev.fanout.internal.store.StaleStateException;
+import dev.fanout.internal.store.StreamPartition;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -22,12 +22,13 @@ final class MemoryOutbox implements Outbox {
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
     private final StoreConfig storeConfig;
-    private final MemoryWakes self;
+    private final MemoryNotifications self;
 
     /** As in PostgreSQL, a relay reads the inclusions once per lease. */
     private final Map<Integer, Map.Entry<Lease, Map<Integer, InclusionTable.Row>>> inclusionsByLane = new HashMap<>();
 
-    MemoryOutbox(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig, MemoryWakes self) {
+    MemoryOutbox(
+            MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig, MemoryNotifications self) {
         this.database = database;
         this.nodeConnection = nodeConnection;
         this.storeConfig = storeConfig;
@@ -71,7 +72,7 @@ final class MemoryOutbox implements Outbox {
         tails.forEach((partition, remembered) -> {
             long head = database.log.head(partition);
             if (head < remembered) {
-                throw new ForgottenException("log of " + partition + " ends at " + head
+                throw new StaleStateException("log of " + partition + " ends at " + head
                         + ", but it was published up to " + remembered + "; nothing was published");
             }
         });

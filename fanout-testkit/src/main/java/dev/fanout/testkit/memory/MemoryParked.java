@@ -4,11 +4,11 @@ package dev.fanout.testkit.memory;
 import dev.fanout.Children.ParkedCause;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Parked;
-import dev.fanout.spi.internal.ParkedSelections;
-import dev.fanout.spi.internal.ScheduledRetries;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Parked;
+import dev.fanout.internal.store.ParkedSelections;
+import dev.fanout.internal.store.ScheduledRetries;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -52,12 +52,12 @@ final class MemoryParked implements Parked, ParkedSelections, ScheduledRetries {
     }
 
     @Override
-    public long request(Layout.Attachment attachment, Optional<EntityRef> entity, Wish action) {
+    public long request(Layout.Attachment attachment, Optional<EntityRef> entity, Action action) {
         return notifying(attachment, () -> submitRequest(attachment, entity, action));
     }
 
     @Override
-    public long requestByCause(Layout.Attachment attachment, String cause, Wish action) {
+    public long requestByCause(Layout.Attachment attachment, String cause, Action action) {
         return notifying(attachment, () -> database.parked.requestByCause(attachment, cause, action));
     }
 
@@ -72,7 +72,7 @@ final class MemoryParked implements Parked, ParkedSelections, ScheduledRetries {
         });
     }
 
-    private long submitRequest(Layout.Attachment attachment, Optional<EntityRef> entity, Wish action) {
+    private long submitRequest(Layout.Attachment attachment, Optional<EntityRef> entity, Action action) {
         if (entity.isEmpty()) {
             return database.parked.request(attachment, Optional.empty(), action);
         }
@@ -141,7 +141,7 @@ final class MemoryParked implements Parked, ParkedSelections, ScheduledRetries {
     }
 
     @Override
-    public long requestSelected(Layout.Attachment attachment, List<Selected> selected, Wish action) {
+    public long requestSelected(Layout.Attachment attachment, List<Selected> selected, Action action) {
         return notifying(attachment, () -> database.parked.requestSelected(attachment, selected, action));
     }
 

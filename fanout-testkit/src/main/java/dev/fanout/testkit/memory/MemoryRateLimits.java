@@ -4,7 +4,7 @@ package dev.fanout.testkit.memory;
 import dev.fanout.Rate;
 import dev.fanout.RateLimits.Limit;
 import dev.fanout.RateLimits.Target;
-import dev.fanout.spi.internal.RateLimitRecords;
+import dev.fanout.internal.store.RateLimitRecords;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.Causes;
-import dev.fanout.spi.History.Order;
-import dev.fanout.spi.RebuildRequests;
+import dev.fanout.internal.store.Causes;
+import dev.fanout.internal.store.History.Order;
+import dev.fanout.internal.store.RebuildRequests;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

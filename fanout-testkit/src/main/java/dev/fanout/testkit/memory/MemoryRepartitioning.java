@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Layout.PartitionSet;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Leases;
-import dev.fanout.spi.Repartitioning;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.internal.InclusionRules;
+import dev.fanout.internal.store.InclusionRules;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Layout.PartitionSet;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Repartitioning;
+import dev.fanout.internal.store.StreamPartition;
 import java.util.Set;
 import java.util.function.LongToIntFunction;
 import java.util.stream.IntStream;

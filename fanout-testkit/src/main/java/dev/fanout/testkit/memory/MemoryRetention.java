@@ -2,12 +2,12 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.InstanceSpec;
-import dev.fanout.spi.Attachments;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Retention;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.Attachments;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Retention;
+import dev.fanout.internal.store.StreamPartition;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;

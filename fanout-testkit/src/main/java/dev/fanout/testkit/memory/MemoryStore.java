@@ -3,58 +3,58 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec.Partitioner;
+import dev.fanout.internal.store.AcceptedLosses;
+import dev.fanout.internal.store.AddedRoutes;
+import dev.fanout.internal.store.Appends;
+import dev.fanout.internal.store.Attachments;
+import dev.fanout.internal.store.AuditRecords;
+import dev.fanout.internal.store.BoundedUnparking;
+import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.CrashNotes;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.DeclaredDelays;
+import dev.fanout.internal.store.ErasureEvidence;
+import dev.fanout.internal.store.Erasures;
+import dev.fanout.internal.store.EventAttempts;
+import dev.fanout.internal.store.EventDiscards;
+import dev.fanout.internal.store.Extensions;
+import dev.fanout.internal.store.FailureFacts;
+import dev.fanout.internal.store.FilterHistories;
+import dev.fanout.internal.store.Gains;
+import dev.fanout.internal.store.GateCommits;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.HistoryPolicies;
+import dev.fanout.internal.store.Inclusions;
+import dev.fanout.internal.store.InstanceControls;
+import dev.fanout.internal.store.InstanceProbes;
+import dev.fanout.internal.store.ItemRetries;
+import dev.fanout.internal.store.Lag;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.LogHeads;
+import dev.fanout.internal.store.LogProbes;
+import dev.fanout.internal.store.Notifications;
+import dev.fanout.internal.store.OrderedBatches;
+import dev.fanout.internal.store.OrderedHistory;
+import dev.fanout.internal.store.Outbox;
+import dev.fanout.internal.store.Parked;
+import dev.fanout.internal.store.ParkedSelections;
+import dev.fanout.internal.store.PendingChanges;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.Queues;
+import dev.fanout.internal.store.RateLimitRecords;
+import dev.fanout.internal.store.RebuildRequests;
+import dev.fanout.internal.store.Repartitioning;
+import dev.fanout.internal.store.Retention;
+import dev.fanout.internal.store.ScheduledRetries;
+import dev.fanout.internal.store.SelectiveClaims;
+import dev.fanout.internal.store.SharedPolls;
+import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Tenants;
+import dev.fanout.internal.store.Timers;
 import dev.fanout.postgres.SystemPlatform;
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Attachments;
-import dev.fanout.spi.Claims;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.Distances;
-import dev.fanout.spi.Erasures;
-import dev.fanout.spi.History;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Leases;
-import dev.fanout.spi.Log;
-import dev.fanout.spi.Outbox;
-import dev.fanout.spi.Parked;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.Queues;
-import dev.fanout.spi.RebuildRequests;
-import dev.fanout.spi.Repartitioning;
-import dev.fanout.spi.Retention;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.Tenants;
-import dev.fanout.spi.Wakes;
-import dev.fanout.spi.internal.AcceptedLosses;
-import dev.fanout.spi.internal.AddedRoutes;
-import dev.fanout.spi.internal.AuditRecords;
-import dev.fanout.spi.internal.BoundedUnparking;
-import dev.fanout.spi.internal.CrashNotes;
-import dev.fanout.spi.internal.DeclaredDelays;
-import dev.fanout.spi.internal.ErasureEvidence;
-import dev.fanout.spi.internal.EventAttempts;
-import dev.fanout.spi.internal.EventDiscards;
-import dev.fanout.spi.internal.Extensions;
-import dev.fanout.spi.internal.FailureFacts;
-import dev.fanout.spi.internal.FilterHistories;
-import dev.fanout.spi.internal.Gains;
-import dev.fanout.spi.internal.GateCommits;
-import dev.fanout.spi.internal.HistoryPolicies;
-import dev.fanout.spi.internal.Inclusions;
-import dev.fanout.spi.internal.InstanceControls;
-import dev.fanout.spi.internal.InstanceProbes;
-import dev.fanout.spi.internal.ItemRetries;
-import dev.fanout.spi.internal.LogHeads;
-import dev.fanout.spi.internal.LogProbes;
-import dev.fanout.spi.internal.OrderedBatches;
-import dev.fanout.spi.internal.OrderedHistory;
-import dev.fanout.spi.internal.ParkedSelections;
-import dev.fanout.spi.internal.PendingChanges;
-import dev.fanout.spi.internal.RateLimitRecords;
-import dev.fanout.spi.internal.ScheduledRetries;
-import dev.fanout.spi.internal.SelectiveClaims;
-import dev.fanout.spi.internal.SharedPolls;
-import dev.fanout.spi.internal.Timers;
 import dev.fanout.testkit.internal.DocumentChangeRows;
 import java.time.Duration;
 import java.util.List;
@@ -74,7 +74,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
     private final Platform platform;
     private final boolean ownsPlatform;
     private final StoreConfig storeConfig = new StoreConfig();
-    private final MemoryWakes wakes;
+    private final MemoryNotifications wakes;
     private final MemoryAppends appends;
     private final MemoryOutbox outbox;
     private final MemoryLog log;
@@ -87,7 +87,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
     private final MemoryQueues queues;
     private final MemoryClaims claims;
     private final MemoryRetention retention;
-    private final MemoryDistances distances;
+    private final MemoryLagStore distances;
     private final MemoryHistory history;
     private final MemoryLeases leases;
     private final MemoryRepartitioning repartitioning;
@@ -101,7 +101,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         this.platform = platform;
         this.ownsPlatform = ownsPlatform;
         this.nodeConnection = new NodeConnection(database);
-        this.wakes = new MemoryWakes(database, nodeConnection, platform);
+        this.wakes = new MemoryNotifications(database, nodeConnection, platform);
         this.appends = new MemoryAppends(database, nodeConnection, storeConfig);
         this.outbox = new MemoryOutbox(database, nodeConnection, storeConfig, wakes);
         this.log = new MemoryLog(database, nodeConnection, storeConfig);
@@ -113,7 +113,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
         this.queues = new MemoryQueues(database, nodeConnection, storeConfig);
         this.claims = new MemoryClaims(database, nodeConnection, storeConfig);
         this.retention = new MemoryRetention(database, nodeConnection);
-        this.distances = new MemoryDistances(database, nodeConnection);
+        this.distances = new MemoryLagStore(database, nodeConnection);
         this.history = new MemoryHistory(database, nodeConnection, storeConfig);
         this.attachments = new MemoryAttachments(database, nodeConnection, history);
         this.repartitioning = new MemoryRepartitioning(database, nodeConnection);
@@ -316,7 +316,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
     }
 
     @Override
-    public Distances distances() {
+    public Lag lag() {
         return distances;
     }
 
@@ -346,7 +346,7 @@ public final class MemoryStore implements Store<MemoryTransaction> {
     }
 
     @Override
-    public Wakes wakes() {
+    public Notifications notifications() {
         return wakes;
     }
 

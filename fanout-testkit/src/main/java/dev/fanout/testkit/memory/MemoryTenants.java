@@ -2,7 +2,7 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.Event;
-import dev.fanout.spi.Tenants;
+import dev.fanout.internal.store.Tenants;
 import java.util.List;
 import java.util.Optional;
 

@@ -2,9 +2,9 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.EntityRef;
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.internal.TimerProblems;
-import dev.fanout.spi.internal.Timers;
+import dev.fanout.internal.problem.TimerProblems;
+import dev.fanout.internal.store.Appends;
+import dev.fanout.internal.store.Timers;
 import dev.fanout.testkit.memory.EntityTable.EntityRow;
 import dev.fanout.testkit.memory.TimerTable.TimerRow;
 import java.time.Duration;

@@ -3,7 +3,7 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.AppendRefusedException;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.spi.internal.Timers;
+import dev.fanout.internal.store.Timers;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;

@@ -2,8 +2,8 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.WakeMode;
-import dev.fanout.spi.Wakes;
-import dev.fanout.spi.internal.PendingChanges;
+import dev.fanout.internal.store.Notifications;
+import dev.fanout.internal.store.PendingChanges;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
 /** Tracks listening nodes and lane holders, and routes notifications. */
 final class NotificationBus {
 
-    private final Set<MemoryWakes> listening = new LinkedHashSet<>();
-    private final Map<Integer, MemoryWakes> lanes = new HashMap<>();
+    private final Set<MemoryNotifications> listening = new LinkedHashSet<>();
+    private final Map<Integer, MemoryNotifications> lanes = new HashMap<>();
     private final List<Notification> pending = new ArrayList<>();
     private Supplier<List<Duration>> deliveryDelays = () -> List.of(Duration.ZERO);
 
     /** A notification sent on commit to every node other than {@code except}. */
-    private record Notification(@Nullable MemoryWakes except, Consumer<Wakes.Hearer> callback) {}
+    private record Notification(@Nullable MemoryNotifications except, Consumer<Notifications.Listener> callback) {}
 
     void deliveryDelays(Supplier<List<Duration>> delays) {
         deliveryDelays = delays;
@@ -51,27 +51,27 @@ final class NotificationBus {
 
     void crash() {
         lanes.clear();
-        listening.forEach(MemoryWakes::disconnected);
+        listening.forEach(MemoryNotifications::disconnected);
     }
 
     void restart() {
-        listening.forEach(MemoryWakes::reconnect);
+        listening.forEach(MemoryNotifications::reconnect);
     }
 
-    void join(MemoryWakes node) {
+    void join(MemoryNotifications node) {
         listening.add(node);
     }
 
-    void leave(MemoryWakes node) {
+    void leave(MemoryNotifications node) {
         listening.remove(node);
         releaseLanes(node);
     }
 
-    void releaseLanes(MemoryWakes node) {
+    void releaseLanes(MemoryNotifications node) {
         lanes.values().removeIf(holder -> holder == node);
     }
 
-    boolean isListening(MemoryWakes node) {
+    boolean isListening(MemoryNotifications node) {
         return listening.contains(node);
     }
 
@@ -79,11 +79,11 @@ final class NotificationBus {
         return lanes.containsKey(lane);
     }
 
-    boolean lock(MemoryWakes node, int lane) {
+    boolean lock(MemoryNotifications node, int lane) {
         return isListening(node) && (lanes.putIfAbsent(lane, node) == null || lanes.get(lane) == node);
     }
 
-    boolean releaseLanes(MemoryWakes node, int lane) {
+    boolean releaseLanes(MemoryNotifications node, int lane) {
         return lanes.remove(lane, node);
     }
 
@@ -108,30 +108,30 @@ final class NotificationBus {
     }
 
     void requested() {
-        enqueue(null, Wakes.Hearer::asked);
+        enqueue(null, Notifications.Listener::asked);
     }
 
-    void published(MemoryWakes sender, Set<Integer> streams) {
+    void published(MemoryNotifications sender, Set<Integer> streams) {
         enqueue(sender, listener -> listener.published(streams));
     }
 
     void changed() {
-        enqueue(null, Wakes.Hearer::released);
+        enqueue(null, Notifications.Listener::released);
     }
 
-    void released(MemoryWakes sender) {
-        enqueue(sender, Wakes.Hearer::released);
+    void released(MemoryNotifications sender) {
+        enqueue(sender, Notifications.Listener::released);
     }
 
-    void called(Wakes.Awaited awaited) {
+    void called(Notifications.Awaited awaited) {
         enqueue(null, listener -> listener.called(awaited));
     }
 
-    void answered(Wakes.Awaited awaited) {
+    void answered(Notifications.Awaited awaited) {
         enqueue(null, listener -> listener.answered(awaited));
     }
 
-    private void enqueue(@Nullable MemoryWakes except, Consumer<Wakes.Hearer> callback) {
+    private void enqueue(@Nullable MemoryNotifications except, Consumer<Notifications.Listener> callback) {
         pending.add(new Notification(except, callback));
     }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.Appends.Route;
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.Appends.Route;
+import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.StreamPartition;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;

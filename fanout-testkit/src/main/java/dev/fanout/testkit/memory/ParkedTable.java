@@ -4,21 +4,21 @@ package dev.fanout.testkit.memory;
 import dev.fanout.Children.ParkedCause;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Blocked;
-import dev.fanout.spi.Cursors.Freed;
-import dev.fanout.spi.Erasures;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Leases;
-import dev.fanout.spi.Parked.Position;
-import dev.fanout.spi.Parked.Request;
-import dev.fanout.spi.Parked.Wish;
-import dev.fanout.spi.internal.AttemptLimit;
-import dev.fanout.spi.internal.EventAttempts.Count;
-import dev.fanout.spi.internal.FilterHistories.Rejections;
-import dev.fanout.spi.internal.ParkedSelections.Selected;
-import dev.fanout.spi.internal.ScheduledRetries.Waiting;
+import dev.fanout.internal.store.AttemptLimit;
+import dev.fanout.internal.store.Cursors.Blocked;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Freed;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Erasures;
+import dev.fanout.internal.store.EventAttempts.Count;
+import dev.fanout.internal.store.FilterHistories.Rejections;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Parked.Position;
+import dev.fanout.internal.store.Parked.Request;
+import dev.fanout.internal.store.ParkedSelections.Selected;
+import dev.fanout.internal.store.ScheduledRetries.Waiting;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -73,7 +73,7 @@ final class ParkedTable {
     private record ParkedKey(int attachment, long entity) {}
 
     /** A requeue or discard request for an entity. {@code nth} gives the request order. */
-    private record PendingRequest(long nth, Wish action, long upTo) {}
+    private record PendingRequest(long nth, Action action, long upTo) {}
 
     private record ParkedRow(
             ParkedKey parkedKey,
@@ -133,7 +133,7 @@ final class ParkedTable {
     List<Long> entities(Layout.Attachment attachment, boolean onlyDiscards) {
         return rows(attachment)
                 .filter(row -> !onlyDiscards
-                        || (row.requestCount() != null && row.requestCount().action() == Wish.DISCARD))
+                        || (row.requestCount() != null && row.requestCount().action() == Action.DISCARD))
                 .map(row -> row.parkedKey().entity())
                 .toList();
     }
@@ -186,7 +186,7 @@ final class ParkedTable {
                 .collect(Collectors.toSet());
     }
 
-    void advance(Advance checkpoint, Instant now, EntityTable stored, LogTable log) {
+    void advance(Checkpoint checkpoint, Instant now, EntityTable stored, LogTable log) {
         for (Blocked entry : checkpoint.parking().blocked()) {
             ParkedKey parkedKey = new ParkedKey(checkpoint.attachment().no(), entry.entityNo());
             ParkedRow known = entities.get(parkedKey);
@@ -212,7 +212,7 @@ final class ParkedTable {
                     new ParkedRow(parkedKey, checkpoint.partition(), entry, entry.attempts(), now, now, 0, null);
             undoLog.put(entities, parkedKey, known == null ? row : known.retried(entry, now));
         }
-        for (Aside parkedEvent : checkpoint.parking().parked()) {
+        for (ParkedRecord parkedEvent : checkpoint.parking().parked()) {
             park(checkpoint, parkedEvent, now, stored, log);
         }
         for (Freed freed : checkpoint.parking().freed()) {
@@ -224,7 +224,7 @@ final class ParkedTable {
         }
     }
 
-    private void park(Advance checkpoint, Aside parkedEvent, Instant now, EntityTable stored, LogTable log) {
+    private void park(Checkpoint checkpoint, ParkedRecord parkedEvent, Instant now, EntityTable stored, LogTable log) {
         Optional<LogTable.LogRow> row =
                 log.at(checkpoint.attachment().stream(), checkpoint.partition(), parkedEvent.position());
         Instant committedAt = row.map(LogTable.LogRow::committedAt).orElse(now);
@@ -266,7 +266,7 @@ final class ParkedTable {
         entities.forEach((key, row) -> {
             if (attachments.contains(key.attachment())) {
                 PendingRequest request = row.requestCount();
-                long discarded = request != null && request.action() == Wish.DISCARD ? request.upTo() : 0;
+                long discarded = request != null && request.action() == Action.DISCARD ? request.upTo() : 0;
                 events(key).tailMap(discarded, false).forEach((version, event) -> {
                     if (!event.replayed()) {
                         action.accept(key.entity(), version);
@@ -329,7 +329,7 @@ final class ParkedTable {
     }
 
     /** Records a request for an entity, or for all entities, and returns the number affected. */
-    long request(Layout.Attachment attachment, Optional<Long> entity, Wish action) {
+    long request(Layout.Attachment attachment, Optional<Long> entity, Action action) {
         return requestEach(
                 rows(attachment)
                         .filter(row -> entity.isEmpty()
@@ -337,7 +337,7 @@ final class ParkedTable {
                 action);
     }
 
-    long requestByCause(Layout.Attachment attachment, String key, Wish action) {
+    long requestByCause(Layout.Attachment attachment, String key, Action action) {
         return requestEach(rows(attachment).filter(row -> row.causeKey().equals(key)), action);
     }
 
@@ -371,7 +371,7 @@ final class ParkedTable {
         return new Selected(row.parkedKey().entity(), row.parkedAt(), upTo, covered.size(), publishedAt);
     }
 
-    long requestSelected(Layout.Attachment attachment, List<Selected> selected, Wish action) {
+    long requestSelected(Layout.Attachment attachment, List<Selected> selected, Action action) {
         long requested = 0;
         for (Selected one : selected) {
             ParkedRow row = entities.get(new ParkedKey(attachment.no(), one.entityNo()));
@@ -487,9 +487,9 @@ final class ParkedTable {
                         key,
                         request != null
                                 ? retried
-                                : retried.asked(new PendingRequest(requestCount++, Wish.REQUEUE, count.version())));
+                                : retried.asked(new PendingRequest(requestCount++, Action.REQUEUE, count.version())));
             } else if (!limit.hasFallback() && isUsedUp && row.cause().retryable()) {
-                boolean isScheduled = request != null && request.action() == Wish.REQUEUE && request.upTo() == 0;
+                boolean isScheduled = request != null && request.action() == Action.REQUEUE && request.upTo() == 0;
                 undoLog.remove(otherFailures, key);
                 undoLog.put(entities, key, row.retryable(false, isScheduled ? null : request));
             }
@@ -510,7 +510,7 @@ final class ParkedTable {
                 .filter(row ->
                         row.isRejected() && !except.equals(row.cause().rejectedBy()) && row.requestCount() == null)
                 .toList()
-                .forEach(row -> requestManually(row, Wish.REQUEUE, row.cause().version()));
+                .forEach(row -> requestManually(row, Action.REQUEUE, row.cause().version()));
     }
 
     void storeLimit(Layout.Attachment attachment, AttemptLimit limit) {
@@ -526,7 +526,7 @@ final class ParkedTable {
     }
 
     private void requestRetry(ParkedRow row) {
-        PendingRequest request = new PendingRequest(requestCount++, Wish.REQUEUE, 0);
+        PendingRequest request = new PendingRequest(requestCount++, Action.REQUEUE, 0);
         undoLog.put(entities, row.parkedKey(), row.asked(request));
     }
 
@@ -534,7 +534,7 @@ final class ParkedTable {
         return scheduledRetries.getOrDefault(row.parkedKey(), 0);
     }
 
-    private long requestEach(Stream<ParkedRow> rows, Wish action) {
+    private long requestEach(Stream<ParkedRow> rows, Action action) {
         List<ParkedRow> selected = rows.sorted(
                         Comparator.comparingLong(row -> row.parkedKey().entity()))
                 .toList();
@@ -546,8 +546,8 @@ final class ParkedTable {
         return selected.size();
     }
 
-    private void requestManually(ParkedRow row, Wish action, long upTo) {
-        if (action == Wish.REQUEUE) {
+    private void requestManually(ParkedRow row, Action action, long upTo) {
+        if (action == Action.REQUEUE) {
             undoLog.remove(scheduledRetries, row.parkedKey());
             if (otherFailures.containsKey(row.parkedKey())) {
                 undoLog.put(otherFailures, row.parkedKey(), 0);
@@ -567,7 +567,7 @@ final class ParkedTable {
         for (ParkedRow row : stale) {
             Blocked was = row.cause();
             PendingRequest request = Objects.requireNonNullElseGet(
-                    row.requestCount(), () -> new PendingRequest(requestCount++, Wish.REQUEUE, was.version()));
+                    row.requestCount(), () -> new PendingRequest(requestCount++, Action.REQUEUE, was.version()));
             undoLog.put(
                     entities,
                     row.parkedKey(),

@@ -3,13 +3,13 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.Queue;
 import dev.fanout.Rebuild;
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Queues.Behind;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.internal.HistoryPolicies.Batch;
-import dev.fanout.spi.internal.HistoryPolicies.Rule;
+import dev.fanout.internal.store.Appends;
+import dev.fanout.internal.store.HistoryPolicies.Batch;
+import dev.fanout.internal.store.HistoryPolicies.Rule;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Queues.Behind;
+import dev.fanout.internal.store.StreamPartition;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Implements one batch of {@link dev.fanout.spi.internal.HistoryPolicies#prune}, within a transaction. */
+/** Implements one batch of {@link dev.fanout.internal.store.HistoryPolicies#prune}, within a transaction. */
 final class PolicyPruning {
 
     private final MemoryDatabase database;

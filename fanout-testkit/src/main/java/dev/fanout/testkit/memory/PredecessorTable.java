@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.Attachments.Stored;
-import dev.fanout.spi.Cursors.Earlier;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.Attachments.Stored;
+import dev.fanout.internal.store.Cursors.Earlier;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.CursorTable.CursorKey;
 import java.util.Collection;
 import java.util.HashMap;

@@ -2,7 +2,7 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.Status.Problem;
-import dev.fanout.spi.Causes;
+import dev.fanout.internal.store.Causes;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;

@@ -2,11 +2,11 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.Status;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Distances.Failed;
-import dev.fanout.spi.internal.FailureFacts.FailedEvent;
-import dev.fanout.spi.internal.FailureFacts.Failure;
-import dev.fanout.spi.internal.FailureFacts.Kind;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.FailureFacts.FailedEvent;
+import dev.fanout.internal.store.FailureFacts.Failure;
+import dev.fanout.internal.store.FailureFacts.Kind;
+import dev.fanout.internal.store.Lag.Failed;
 import dev.fanout.testkit.memory.CursorTable.CursorKey;
 import dev.fanout.testkit.memory.EntityTable.EntityRow;
 import java.time.Duration;
@@ -44,7 +44,7 @@ final class ProgressTable {
         return Optional.ofNullable(polls.get(lane));
     }
 
-    void advanced(Advance checkpoint, Instant now) {
+    void advanced(Checkpoint checkpoint, Instant now) {
         undoLog.put(advances, new CursorKey(checkpoint.attachment().no(), checkpoint.partition()), now);
     }
 

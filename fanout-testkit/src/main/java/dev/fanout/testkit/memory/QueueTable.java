@@ -4,14 +4,14 @@ package dev.fanout.testkit.memory;
 import dev.fanout.InstanceSpec;
 import dev.fanout.InstanceSpec.Start;
 import dev.fanout.Queue.State;
-import dev.fanout.spi.Blocks;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Leases;
-import dev.fanout.spi.Queues.Behind;
-import dev.fanout.spi.Queues.Item;
-import dev.fanout.spi.Queues.Registration;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.Blocks;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Queues.Behind;
+import dev.fanout.internal.store.Queues.Item;
+import dev.fanout.internal.store.Queues.Registration;
+import dev.fanout.internal.store.StreamPartition;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -253,7 +253,7 @@ final class QueueTable {
     }
 
     /** Enqueues the items of a checkpoint. */
-    void advance(Advance checkpoint, Instant now, EntityTable entities, LogTable log) {
+    void advance(Checkpoint checkpoint, Instant now, EntityTable entities, LogTable log) {
         StreamPartition at = new StreamPartition(checkpoint.attachment().stream(), checkpoint.partition());
         int attachment = checkpoint.attachment().no();
         checkpoint.enqueued().items().forEach(item -> add(at, item, now));

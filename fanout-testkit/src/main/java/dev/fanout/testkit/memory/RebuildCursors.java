@@ -2,12 +2,12 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.StartRefusedException;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Layout.Rebuilding;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.internal.RebuildProblems;
+import dev.fanout.internal.problem.RebuildProblems;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Layout.Rebuilding;
+import dev.fanout.internal.store.StreamPartition;
 import java.util.List;
 import java.util.Optional;
 

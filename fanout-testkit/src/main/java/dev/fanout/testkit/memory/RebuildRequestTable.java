@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.RebuildRequests.Answer;
-import dev.fanout.spi.RebuildRequests.Request;
+import dev.fanout.internal.store.RebuildRequests.Answer;
+import dev.fanout.internal.store.RebuildRequests.Request;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.internal.SelectiveClaims;
-import dev.fanout.spi.internal.SelectiveClaims.ClaimKind;
-import dev.fanout.spi.internal.SelectiveClaims.Claimed;
-import dev.fanout.spi.internal.SelectiveClaims.Retry;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.SelectiveClaims;
+import dev.fanout.internal.store.SelectiveClaims.ClaimKind;
+import dev.fanout.internal.store.SelectiveClaims.Claimed;
+import dev.fanout.internal.store.SelectiveClaims.Retry;
 import dev.fanout.testkit.memory.ClaimTable.UnsettledItem;
 import java.time.Duration;
 import java.time.Instant;

@@ -3,7 +3,7 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.Codec;
 import dev.fanout.Settings;
-import dev.fanout.spi.internal.Extensions;
+import dev.fanout.internal.store.Extensions;
 
 /** The codec and settings that a node declared when it opened its store. */
 final class StoreConfig {

@@ -3,10 +3,10 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.Status;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.internal.TimerProblems;
-import dev.fanout.spi.internal.Timers;
-import dev.fanout.spi.internal.Timers.Timer;
+import dev.fanout.internal.problem.TimerProblems;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Timers;
+import dev.fanout.internal.store.Timers.Timer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;

@@ -10,7 +10,7 @@ import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Status;
-import dev.fanout.spi.internal.Acknowledgements;
+import dev.fanout.internal.bridge.Acknowledgements;
 import java.net.URI;
 import java.time.Duration;
 import java.util.HashMap;

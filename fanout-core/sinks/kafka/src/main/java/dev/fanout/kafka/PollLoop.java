@@ -2,7 +2,7 @@
 package dev.fanout.kafka;
 
 import dev.fanout.FanoutException;
-import dev.fanout.spi.internal.FanoutThread;
+import dev.fanout.internal.bridge.FanoutThread;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

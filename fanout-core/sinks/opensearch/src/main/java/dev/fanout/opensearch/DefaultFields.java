@@ -7,7 +7,7 @@ import static dev.fanout.opensearch.RestApi.object;
 import dev.fanout.OutageException;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
-import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.internal.problem.ProblemKind;
 import jakarta.json.JsonArray;
 import jakarta.json.JsonObject;
 import jakarta.json.JsonObjectBuilder;

@@ -6,7 +6,7 @@ import static dev.fanout.opensearch.RestApi.JSON;
 import dev.fanout.OutageException;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
-import dev.fanout.spi.internal.engine.ManagedStore;
+import dev.fanout.internal.bridge.ManagedStore;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;

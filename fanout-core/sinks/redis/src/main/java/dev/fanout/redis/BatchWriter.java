@@ -8,7 +8,7 @@ import dev.fanout.Fanout;
 import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
-import dev.fanout.spi.internal.Acknowledgements;
+import dev.fanout.internal.bridge.Acknowledgements;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -13,7 +13,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
-import dev.fanout.spi.internal.Acknowledgements;
+import dev.fanout.internal.bridge.Acknowledgements;
 import dev.fanout.testkit.Events;
 import dev.fanout.testkit.ProjectionContract;
 import java.io.IOException;

@@ -2,13 +2,13 @@
 package dev.fanout.postgres.internal.append;
 
 import dev.fanout.EntityRef;
+import dev.fanout.internal.store.Appends.EntityAppend;
+import dev.fanout.internal.store.Appends.NewEvent;
+import dev.fanout.internal.store.Appends.Result;
+import dev.fanout.internal.store.Appends.Route;
 import dev.fanout.postgres.internal.jdbc.HeaderJson;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Appends.EntityAppend;
-import dev.fanout.spi.Appends.NewEvent;
-import dev.fanout.spi.Appends.Result;
-import dev.fanout.spi.Appends.Route;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.append;
 
-import dev.fanout.spi.Appends.Route;
-import dev.fanout.spi.Layout;
+import dev.fanout.internal.store.Appends.Route;
+import dev.fanout.internal.store.Layout;
 
 /**
  * Encodes a route for the column {@code outbox.partition}. For a repartitioned stream, the value includes the size of

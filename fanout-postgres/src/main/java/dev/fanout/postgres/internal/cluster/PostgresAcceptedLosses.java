@@ -2,13 +2,13 @@
 package dev.fanout.postgres.internal.cluster;
 
 import dev.fanout.Status.Problem;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.store.AcceptedLosses;
+import dev.fanout.internal.store.Causes;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Causes;
-import dev.fanout.spi.internal.AcceptedLosses;
-import dev.fanout.spi.internal.ProblemKind;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 

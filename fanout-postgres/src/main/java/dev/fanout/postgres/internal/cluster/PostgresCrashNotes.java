@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cluster;
 
+import dev.fanout.internal.store.CrashNotes;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.Lease;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.internal.CrashNotes;
 import java.sql.ResultSet;
 import java.util.List;
 

@@ -2,12 +2,12 @@
 package dev.fanout.postgres.internal.cluster;
 
 import dev.fanout.EntityRef;
+import dev.fanout.internal.store.FailureFacts;
+import dev.fanout.internal.store.Lag.Failed;
+import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Distances.Failed;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.internal.FailureFacts;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -2,11 +2,11 @@
 package dev.fanout.postgres.internal.cluster;
 
 import dev.fanout.Status.Problem;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.store.Gains;
+import dev.fanout.internal.store.History.Place;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.History.Place;
-import dev.fanout.spi.internal.Gains;
-import dev.fanout.spi.internal.ProblemKind;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;

@@ -4,6 +4,13 @@ package dev.fanout.postgres.internal.cluster;
 import dev.fanout.EntityRef;
 import dev.fanout.Inspector.TableSize;
 import dev.fanout.Status;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.problem.RebuildProblems;
+import dev.fanout.internal.problem.TimerProblems;
+import dev.fanout.internal.store.Causes;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Lag;
+import dev.fanout.internal.store.TableSizes;
 import dev.fanout.postgres.internal.audit.AuditRows;
 import dev.fanout.postgres.internal.jdbc.CounterColumns;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
@@ -13,13 +20,6 @@ import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Causes;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Distances;
-import dev.fanout.spi.internal.ProblemKind;
-import dev.fanout.spi.internal.RebuildProblems;
-import dev.fanout.spi.internal.TableSizes;
-import dev.fanout.spi.internal.TimerProblems;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -33,7 +33,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Reads lag and status from the public monitoring views, and stores the latest failures and reported problems. */
-public final class PostgresLagStore implements Distances, TableSizes {
+public final class PostgresLagStore implements Lag, TableSizes {
 
     private final StoreContext storeContext;
     private final PooledConnectionRunner connectionRunner;

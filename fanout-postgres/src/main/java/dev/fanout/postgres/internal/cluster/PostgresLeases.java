@@ -2,6 +2,10 @@
 package dev.fanout.postgres.internal.cluster;
 
 import dev.fanout.FanoutException;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.NodeVersions;
+import dev.fanout.internal.store.SharedPolls;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
@@ -9,10 +13,6 @@ import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.schema.KnownMigrations;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Leases;
-import dev.fanout.spi.internal.NodeVersions;
-import dev.fanout.spi.internal.SharedPolls;
 import java.sql.Array;
 import java.sql.Connection;
 import java.sql.PreparedStatement;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cursor;
 
+import dev.fanout.internal.bridge.SharedTransaction;
+import dev.fanout.internal.store.Platform;
 import dev.fanout.postgres.internal.jdbc.BackendCancel;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.internal.engine.SharedTransaction;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cursor;
 
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.GateCommits;
+import dev.fanout.internal.store.LogRecord;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.internal.GateCommits;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -27,7 +27,8 @@ record DeliverySession(int backend, long deadlockMillis, String role, String com
      *
      * @param durable whether the commit must be synchronous even without an append
      */
-    void end(StoreContext storeContext, Connection connection, Advance advance, boolean durable) throws SQLException {
+    void end(StoreContext storeContext, Connection connection, Checkpoint advance, boolean durable)
+            throws SQLException {
         FullCheckpointCall.Binder closing = call -> call.set("role", role)
                 .set("events_inserted", durable ? -1 : eventsInserted)
                 .set("durable_level", commitLevel.equals("off") ? "on" : commitLevel)

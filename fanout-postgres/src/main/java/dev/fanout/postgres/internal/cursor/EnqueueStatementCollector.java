@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cursor;
 
+import dev.fanout.internal.store.Blocks.Block;
+import dev.fanout.internal.store.Blocks.Decided;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Queues.Behind;
+import dev.fanout.internal.store.Queues.Enqueued;
+import dev.fanout.internal.store.Queues.Item;
 import dev.fanout.postgres.internal.jdbc.Parameters;
-import dev.fanout.spi.Blocks.Block;
-import dev.fanout.spi.Blocks.Decided;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Queues.Behind;
-import dev.fanout.spi.Queues.Enqueued;
-import dev.fanout.spi.Queues.Item;
 import java.sql.SQLException;
 import java.util.Collection;
 import java.util.HashSet;
@@ -20,7 +20,7 @@ import java.util.function.ToLongFunction;
 /** Collects the statements of a checkpoint that update queue instances. They are sent after the fence. */
 public final class EnqueueStatementCollector {
 
-    private final Advance checkpoint;
+    private final Checkpoint checkpoint;
     private final Map<String, Binding> statements = new LinkedHashMap<>();
 
     @FunctionalInterface
@@ -33,7 +33,7 @@ public final class EnqueueStatementCollector {
         void bind(Parameters parameters, Collection<R> rows) throws SQLException;
     }
 
-    EnqueueStatementCollector(Advance checkpoint) {
+    EnqueueStatementCollector(Checkpoint checkpoint) {
         this.checkpoint = checkpoint;
         Enqueued enqueued = checkpoint.enqueued();
         add(

@@ -1,6 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cursor;
 
+import dev.fanout.internal.store.Appends.Route;
+import dev.fanout.internal.store.Cursors.Blocked;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Forward;
+import dev.fanout.internal.store.Cursors.Freed;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.GateCommits;
+import dev.fanout.internal.store.StaleStateException;
 import dev.fanout.postgres.internal.append.OutboxPartition;
 import dev.fanout.postgres.internal.append.SingleEntityAppendCall;
 import dev.fanout.postgres.internal.cursor.MultiCheckpointCall.Verdict;
@@ -9,14 +17,6 @@ import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Appends.Route;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Blocked;
-import dev.fanout.spi.Cursors.Forward;
-import dev.fanout.spi.Cursors.Freed;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.internal.GateCommits;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -41,17 +41,17 @@ final class FullCheckpointCall {
     }
 
     private final StoreContext storeContext;
-    private final Advance checkpoint;
+    private final Checkpoint checkpoint;
     private final MultiCheckpointCall cursor;
     private final Set<Map.Entry<Long, Long>> confirmed;
     private final List<Blocked> blocked;
-    private final List<Aside> parked;
+    private final List<ParkedRecord> parked;
     private final List<Freed> freed;
     private final List<Long> unblocked;
     private final List<Forward> forwarded;
     private final EnqueueStatementCollector enqueued;
 
-    FullCheckpointCall(StoreContext storeContext, Advance checkpoint) {
+    FullCheckpointCall(StoreContext storeContext, Checkpoint checkpoint) {
         this.storeContext = storeContext;
         this.checkpoint = checkpoint;
         this.cursor = new MultiCheckpointCall(
@@ -126,7 +126,7 @@ final class FullCheckpointCall {
         }
         GroupCommitCheckpointWriter.check(verdict, checkpoint);
         if (forwardedCount < forwarded.size()) {
-            throw new ForgottenException("the cursor of child "
+            throw new StaleStateException("the cursor of child "
                     + checkpoint.attachment().child() + ", partition "
                     + checkpoint.partition() + " was to forward " + forwarded.size()
                     + " records, of which the log holds only "
@@ -181,9 +181,9 @@ final class FullCheckpointCall {
             parameters
                     .set("attachment", checkpoint.attachment().no())
                     .set("partition", checkpoint.partition())
-                    .setLongs("entities", parked, Aside::entityNo)
-                    .setLongs("versions", parked, Aside::version)
-                    .setLongs("positions", parked, Aside::position)
+                    .setLongs("entities", parked, ParkedRecord::entityNo)
+                    .setLongs("versions", parked, ParkedRecord::version)
+                    .setLongs("positions", parked, ParkedRecord::position)
                     .set("replayed", replayed())
                     .set("stream", checkpoint.attachment().stream());
         }

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cursor;
 
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.GateCommits;
+import dev.fanout.internal.store.StaleStateException;
+import dev.fanout.internal.store.UnreadableException;
 import dev.fanout.postgres.SqlFailedException;
 import dev.fanout.postgres.internal.cursor.MultiCheckpointCall.Verdict;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.UnreadableException;
-import dev.fanout.spi.internal.GateCommits;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -41,14 +41,14 @@ final class GroupCommitCheckpointWriter {
     }
 
     /** Returns whether a checkpoint changes only the cursor and gates. */
-    static boolean canBatch(Advance checkpoint) {
+    static boolean canBatch(Checkpoint checkpoint) {
         return checkpoint.parking().isEmpty()
                 && checkpoint.forwarded().isEmpty()
                 && checkpoint.enqueued().isEmpty()
                 && checkpoint.to().counts().lost() <= checkpoint.from().counts().lost();
     }
 
-    void write(Advance checkpoint) {
+    void write(Checkpoint checkpoint) {
         if (!GateCommits.confirmed(checkpoint).isEmpty()) {
             // A failed confirmation aborts the transaction, so it shares none.
             transactions.run("advancing " + checkpoint.attachment().child(), (connection, opening, results) -> {
@@ -83,7 +83,7 @@ final class GroupCommitCheckpointWriter {
         }
     }
 
-    private static int gates(Advance checkpoint) {
+    private static int gates(Checkpoint checkpoint) {
         return checkpoint.gates().size() + checkpoint.passed().size();
     }
 
@@ -119,11 +119,11 @@ final class GroupCommitCheckpointWriter {
 
     /** A checkpoint and its outcome. The writing thread sets the outcome before it wakes the waiting thread. */
     private static final class PendingCheckpoint {
-        private final Advance checkpoint;
+        private final Checkpoint checkpoint;
         private @Nullable Verdict verdict;
         private @Nullable Throwable failure;
 
-        PendingCheckpoint(Advance checkpoint) {
+        PendingCheckpoint(Checkpoint checkpoint) {
             this.checkpoint = checkpoint;
         }
 
@@ -139,7 +139,7 @@ final class GroupCommitCheckpointWriter {
     }
 
     /** Throws unless the checkpoint was written. */
-    static void check(@Nullable Verdict verdict, Advance checkpoint) {
+    static void check(@Nullable Verdict verdict, Checkpoint checkpoint) {
         if (verdict == Verdict.FENCED) {
             throw new FencedException(checkpoint.lease());
         }
@@ -148,8 +148,8 @@ final class GroupCommitCheckpointWriter {
         }
     }
 
-    private static ForgottenException lostCommits(Advance checkpoint) {
-        return new ForgottenException(
+    private static StaleStateException lostCommits(Checkpoint checkpoint) {
+        return new StaleStateException(
                 "the cursor of child " + checkpoint.attachment().child() + ", partition "
                         + checkpoint.partition() + " is not at checkpoint "
                         + checkpoint.from().step() + ", position "

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cursor;
 
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.LogRecord;
 import dev.fanout.postgres.internal.jdbc.CounterColumns;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.LogRecord;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -42,10 +42,10 @@ final class MultiCheckpointCall {
     }
 
     private final StoreContext storeContext;
-    private final List<Advance> checkpoints;
+    private final List<Checkpoint> checkpoints;
     private final Wait wait;
 
-    MultiCheckpointCall(StoreContext storeContext, List<Advance> checkpoints, Wait wait) {
+    MultiCheckpointCall(StoreContext storeContext, List<Checkpoint> checkpoints, Wait wait) {
         this.storeContext = storeContext;
         this.checkpoints = checkpoints;
         this.wait = wait;
@@ -90,7 +90,7 @@ final class MultiCheckpointCall {
         addLongs(parameters, "node", checkpoint -> checkpoint.lease().node());
         addLongs(parameters, "token", checkpoint -> checkpoint.lease().token());
         addInts(parameters, "stream", checkpoint -> checkpoint.attachment().stream());
-        addInts(parameters, "partition", Advance::partition);
+        addInts(parameters, "partition", Checkpoint::partition);
         addLongs(parameters, "step", checkpoint -> checkpoint.to().step());
         addLongs(parameters, "position", checkpoint -> checkpoint.to().position());
         for (Map.Entry<String, ToLongFunction<Counts>> counter : CounterColumns.BY_NAME.entrySet()) {
@@ -120,16 +120,16 @@ final class MultiCheckpointCall {
                         .map(record -> record.event().id().toString())
                         .orElse(null));
         addInts(parameters, "ord", IntStream.range(0, checkpoints.size()).toArray());
-        addGateRanges(parameters, "raised_from", "raised_to", Advance::gates);
-        addGateRanges(parameters, "passed_from", "passed_to", Advance::passed);
+        addGateRanges(parameters, "raised_from", "raised_to", Checkpoint::gates);
+        addGateRanges(parameters, "passed_from", "passed_to", Checkpoint::passed);
         parameters.set("wait_briefly", wait == Wait.BOUND);
-        addGates(parameters, "raised_entities", "raised_versions", Advance::gates);
-        addGates(parameters, "passed_entities", "passed_versions", Advance::passed);
+        addGates(parameters, "raised_entities", "raised_versions", Checkpoint::gates);
+        addGates(parameters, "passed_entities", "passed_versions", Checkpoint::passed);
     }
 
     /** Adds each checkpoint's first and last index, from 1, in the arrays of {@link #addGates}. */
     private void addGateRanges(
-            Parameters parameters, String from, String to, Function<Advance, Map<Long, Long>> gatesOf)
+            Parameters parameters, String from, String to, Function<Checkpoint, Map<Long, Long>> gatesOf)
             throws SQLException {
         int[] first = new int[checkpoints.size()];
         int[] last = new int[checkpoints.size()];
@@ -144,7 +144,10 @@ final class MultiCheckpointCall {
     }
 
     private void addGates(
-            Parameters parameters, String entitiesName, String versionsName, Function<Advance, Map<Long, Long>> gatesOf)
+            Parameters parameters,
+            String entitiesName,
+            String versionsName,
+            Function<Checkpoint, Map<Long, Long>> gatesOf)
             throws SQLException {
         int count = checkpoints.stream()
                 .mapToInt(checkpoint -> gatesOf.apply(checkpoint).size())
@@ -152,7 +155,7 @@ final class MultiCheckpointCall {
         long[] entities = new long[count];
         long[] versions = new long[count];
         int set = 0;
-        for (Advance checkpoint : checkpoints) {
+        for (Checkpoint checkpoint : checkpoints) {
             Map<Long, Long> gates = gatesOf.apply(checkpoint);
             // In key order, consecutive gates share index pages.
             for (long entity :
@@ -164,7 +167,7 @@ final class MultiCheckpointCall {
         parameters.set(entitiesName, entities).set(versionsName, versions);
     }
 
-    private void addInts(Parameters parameters, String name, ToIntFunction<Advance> of) throws SQLException {
+    private void addInts(Parameters parameters, String name, ToIntFunction<Checkpoint> of) throws SQLException {
         addInts(parameters, name, checkpoints.stream().mapToInt(of).toArray());
     }
 
@@ -172,7 +175,7 @@ final class MultiCheckpointCall {
         parameters.set(name, isSingle() ? values[0] : values);
     }
 
-    private void addLongs(Parameters parameters, String name, ToLongFunction<Advance> of) throws SQLException {
+    private void addLongs(Parameters parameters, String name, ToLongFunction<Checkpoint> of) throws SQLException {
         if (isSingle()) {
             parameters.set(name, of.applyAsLong(checkpoints.get(0)));
         } else {
@@ -180,7 +183,7 @@ final class MultiCheckpointCall {
         }
     }
 
-    private void addTexts(Parameters parameters, String name, Function<Advance, String> of) throws SQLException {
+    private void addTexts(Parameters parameters, String name, Function<Checkpoint, String> of) throws SQLException {
         if (isSingle()) {
             parameters.set(name, of.apply(checkpoints.get(0)));
         } else {

@@ -5,6 +5,16 @@ import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import dev.fanout.HandlerTimeoutException;
 import dev.fanout.Status.Problem;
+import dev.fanout.internal.bridge.DeliveryTransaction;
+import dev.fanout.internal.bridge.SharedTransaction;
+import dev.fanout.internal.store.Appends;
+import dev.fanout.internal.store.Causes;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.GateCommits;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.StaleStateException;
 import dev.fanout.jdbc.internal.NoCloseConnectionProxy;
 import dev.fanout.postgres.DeliveryInterceptor;
 import dev.fanout.postgres.SqlFailedException;
@@ -17,16 +27,6 @@ import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.jdbc.TransactionKeepAlive;
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Causes;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.internal.GateCommits;
-import dev.fanout.spi.internal.engine.DeliveryTransaction;
-import dev.fanout.spi.internal.engine.SharedTransaction;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -55,7 +55,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  * <li>Another node owns the child's partition, or the epoch has ended ({@link FencedException}).
  * <li>The stored cursor is not where the checkpoint starts, or the log no longer holds its last record as delivered
- * ({@link ForgottenException}). An asynchronous commit was lost, or another process wrote meanwhile.
+ * ({@link StaleStateException}). An asynchronous commit was lost, or another process wrote meanwhile.
  * </ul>
  *
  * <p>Invariants: within an attachment the cursor only advances, because each checkpoint compares it with its starting
@@ -196,7 +196,7 @@ public final class PostgresCursors implements Cursors<Connection> {
     }
 
     @Override
-    public void advance(Advance advance) {
+    public void advance(Checkpoint advance) {
         if (GateCommits.isGateCommit(advance)) {
             connectionRunner.transaction("raising a gate", connection -> {
                 try (NamedStatement begin = statements.prepare(connection, "cursor/begin-delivery")) {
@@ -371,7 +371,7 @@ public final class PostgresCursors implements Cursors<Connection> {
             DeadlockGuard guard,
             DeliveryTransaction<Connection> delivery) {
         return new InterceptorManagedTransaction.Steps() {
-            private @Nullable Advance advance;
+            private @Nullable Checkpoint advance;
 
             @Override
             public void work(Connection tx) throws DeliveryFailed, NothingToCommit {
@@ -411,7 +411,7 @@ public final class PostgresCursors implements Cursors<Connection> {
             DeliverySession session,
             NetworkTimeout limit,
             TransactionKeepAlive keepAlive,
-            Advance advance,
+            Checkpoint advance,
             DeliveryTransaction<Connection> delivery) {
         keepAlive.close();
         boolean hasCallbacks = interceptor != null && interceptor.hasCommitCallbacks();
@@ -480,9 +480,9 @@ public final class PostgresCursors implements Cursors<Connection> {
                 : SqlFailures.of("delivering", failure);
     }
 
-    private static Advance runDelivery(Connection guarded, Delivery<Connection> delivery)
+    private static Checkpoint runDelivery(Connection guarded, Delivery<Connection> delivery)
             throws DeliveryFailed, NothingToCommit {
-        Advance advance;
+        Checkpoint advance;
         try {
             advance = delivery.in(guarded);
         } catch (Exception e) {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cursor;
 
+import dev.fanout.internal.store.AttemptLimit;
+import dev.fanout.internal.store.EventAttempts;
+import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.internal.AttemptLimit;
-import dev.fanout.spi.internal.EventAttempts;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;

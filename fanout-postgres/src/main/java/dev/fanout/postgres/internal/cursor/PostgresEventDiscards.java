@@ -2,11 +2,11 @@
 package dev.fanout.postgres.internal.cursor;
 
 import dev.fanout.EntityRef;
+import dev.fanout.internal.store.EventDiscards;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Lease;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.internal.EventDiscards;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;

@@ -4,6 +4,11 @@ package dev.fanout.postgres.internal.cursor;
 import dev.fanout.Children.ParkedCause;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Parked;
+import dev.fanout.internal.store.ParkedSelections;
+import dev.fanout.internal.store.ScheduledRetries;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
@@ -11,11 +16,6 @@ import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Parked;
-import dev.fanout.spi.internal.ParkedSelections;
-import dev.fanout.spi.internal.ScheduledRetries;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -64,7 +64,7 @@ public final class PostgresParked implements Parked, ParkedSelections, Scheduled
 
     private static Request request(ResultSet row) throws SQLException {
         EntityRef entity = new EntityRef(row.getString(2), row.getString(3), row.getString(4));
-        return new Request(row.getLong(1), entity, Wish.valueOf(row.getString(5)), row.getLong(6), row.getInt(7));
+        return new Request(row.getLong(1), entity, Action.valueOf(row.getString(5)), row.getLong(6), row.getInt(7));
     }
 
     @Override
@@ -117,16 +117,16 @@ public final class PostgresParked implements Parked, ParkedSelections, Scheduled
     }
 
     @Override
-    public long request(Attachment attachment, Optional<EntityRef> entity, Wish action) {
+    public long request(Attachment attachment, Optional<EntityRef> entity, Action action) {
         return submit(attachment, entity.orElse(null), null, action);
     }
 
     @Override
-    public long requestByCause(Attachment attachment, String cause, Wish action) {
+    public long requestByCause(Attachment attachment, String cause, Action action) {
         return submit(attachment, null, cause, action);
     }
 
-    private long submit(Attachment attachment, @Nullable EntityRef entity, @Nullable String cause, Wish action) {
+    private long submit(Attachment attachment, @Nullable EntityRef entity, @Nullable String cause, Action action) {
         return submit(connection -> storeRequest(connection, attachment, entity, cause, action));
     }
 
@@ -153,7 +153,7 @@ public final class PostgresParked implements Parked, ParkedSelections, Scheduled
             Attachment attachment,
             @Nullable EntityRef entity,
             @Nullable String cause,
-            Wish action)
+            Action action)
             throws SQLException {
         try (NamedStatement call = statements.prepare(connection, "cursor/request-parked-action")) {
             call.set("tenant", entity == null ? null : entity.tenant())
@@ -168,7 +168,7 @@ public final class PostgresParked implements Parked, ParkedSelections, Scheduled
     }
 
     @Override
-    public long requestSelected(Attachment attachment, List<Selected> selected, Wish action) {
+    public long requestSelected(Attachment attachment, List<Selected> selected, Action action) {
         return submit(connection -> {
             try (NamedStatement call = statements.prepare(connection, "cursor/request-selected")) {
                 call.setLongs("entities", selected, Selected::entityNo)

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.doctor;
 
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.store.NodeLiveness;
+import dev.fanout.internal.store.NodeLiveness.Observed;
+import dev.fanout.internal.store.NodeLiveness.State;
 import dev.fanout.postgres.Doctor.Severity;
-import dev.fanout.spi.internal.NodeLiveness;
-import dev.fanout.spi.internal.NodeLiveness.Observed;
-import dev.fanout.spi.internal.NodeLiveness.State;
-import dev.fanout.spi.internal.ProblemKind;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashSet;

@@ -3,9 +3,9 @@ package dev.fanout.postgres.internal.doctor;
 
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
+import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.postgres.Doctor.Check;
 import dev.fanout.postgres.Doctor.Severity;
-import dev.fanout.spi.internal.ProblemKind;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.function.Supplier;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.jdbc;
 
-import dev.fanout.spi.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Counts;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Map;

@@ -3,7 +3,7 @@ package dev.fanout.postgres.internal.jdbc;
 
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.pool.HikariPool;
-import dev.fanout.spi.internal.PoolUsage;
+import dev.fanout.internal.store.PoolUsage;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;

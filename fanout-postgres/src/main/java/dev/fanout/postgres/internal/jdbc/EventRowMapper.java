@@ -5,7 +5,7 @@ import dev.fanout.Codec;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Payload;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.LogRecord;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;

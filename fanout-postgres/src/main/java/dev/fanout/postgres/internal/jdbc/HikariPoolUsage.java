@@ -4,7 +4,7 @@ package dev.fanout.postgres.internal.jdbc;
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.HikariPoolMXBean;
 import com.zaxxer.hikari.util.ConcurrentBag;
-import dev.fanout.spi.internal.PoolUsage;
+import dev.fanout.internal.store.PoolUsage;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.FanoutException;
 import dev.fanout.StartRefusedException;
-import dev.fanout.spi.internal.RefusalReason;
+import dev.fanout.internal.problem.RefusalReason;
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.jdbc;
 
+import dev.fanout.internal.store.Appends;
 import dev.fanout.jdbc.internal.ThreadTransaction;
-import dev.fanout.spi.Appends;
 import java.sql.Connection;
 import java.util.concurrent.Semaphore;
 import javax.sql.DataSource;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.jdbc;
 
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.Lease;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.StaleStateException;
 import java.sql.Connection;
 import java.sql.SQLException;
 
@@ -80,7 +80,7 @@ public final class PipelinedTransactions {
                 throw new FencedException(lease);
             }
             if (SqlFailures.lostCommits(e)) {
-                throw new ForgottenException(String.valueOf(e.getMessage()));
+                throw new StaleStateException(String.valueOf(e.getMessage()));
             }
             throw SqlFailures.ofReading("reading the result for " + lease.resource(), e);
         }

@@ -2,9 +2,9 @@
 package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.FanoutException;
+import dev.fanout.internal.store.Appends;
 import dev.fanout.jdbc.internal.OutsideTransactionConnectionSource;
 import dev.fanout.jdbc.internal.ThreadTransaction;
-import dev.fanout.spi.Appends;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -3,9 +3,9 @@ package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.AppendRefusedException;
 import dev.fanout.EntityRef;
+import dev.fanout.internal.bridge.FanoutThread;
 import dev.fanout.jdbc.internal.NoCloseConnectionProxy;
 import dev.fanout.jdbc.internal.ThreadTransaction;
-import dev.fanout.spi.internal.FanoutThread;
 import java.lang.ref.WeakReference;
 import java.sql.Connection;
 import java.sql.PreparedStatement;

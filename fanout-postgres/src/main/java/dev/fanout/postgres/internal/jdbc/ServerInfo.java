@@ -2,7 +2,7 @@
 package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.StartRefusedException;
-import dev.fanout.spi.internal.RefusalReason;
+import dev.fanout.internal.problem.RefusalReason;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

@@ -3,8 +3,8 @@ package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.FanoutException;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.store.UnreadableException;
 import dev.fanout.postgres.SqlFailedException;
-import dev.fanout.spi.UnreadableException;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.util.Objects;

@@ -3,11 +3,11 @@ package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.Codec;
 import dev.fanout.Settings;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.Extensions;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Limits;
 import dev.fanout.jdbc.internal.ThreadTransaction;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Limits;
-import dev.fanout.spi.internal.Extensions;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.jdbc;
 
+import dev.fanout.internal.bridge.FanoutThread;
 import dev.fanout.jdbc.internal.JtaSuspension;
-import dev.fanout.spi.internal.FanoutThread;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;

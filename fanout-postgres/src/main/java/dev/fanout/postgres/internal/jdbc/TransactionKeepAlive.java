@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.jdbc;
 
-import dev.fanout.spi.Platform;
+import dev.fanout.internal.store.Platform;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -3,15 +3,15 @@ package dev.fanout.postgres.internal.log;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.LogHeads;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Log;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.internal.LogHeads;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -33,7 +33,7 @@ public final class PostgresLog implements Log, LogHeads {
     }
 
     @Override
-    public Slab read(StreamPartition partition, long from, int limit, long bytes, Duration delay) {
+    public Batch read(StreamPartition partition, long from, int limit, long bytes, Duration delay) {
         return storeContext
                 .connectionRunner()
                 .autocommit(
@@ -43,7 +43,7 @@ public final class PostgresLog implements Log, LogHeads {
                                 : readDue(connection, partition, from, limit, bytes, delay));
     }
 
-    private Slab readAll(Connection connection, StreamPartition partition, long from, int limit, long bytes)
+    private Batch readAll(Connection connection, StreamPartition partition, long from, int limit, long bytes)
             throws SQLException {
         try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", "log/read-log")) {
             bindPosition(call, partition, from).set("limit", limit).set("byte_limit", bytes);
@@ -55,7 +55,7 @@ public final class PostgresLog implements Log, LogHeads {
         }
     }
 
-    private Slab readDue(
+    private Batch readDue(
             Connection connection, StreamPartition partition, long from, int limit, long bytes, Duration delay)
             throws SQLException {
         try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", "log/read-due-log")) {
@@ -79,7 +79,7 @@ public final class PostgresLog implements Log, LogHeads {
                 .set("from_position", from);
     }
 
-    private Slab readBatch(ResultSet rows, boolean delayed) throws SQLException {
+    private Batch readBatch(ResultSet rows, boolean delayed) throws SQLException {
         EventRowMapper events = new EventRowMapper(rows, storeContext.codec());
         int dueInColumn = delayed ? rows.findColumn("due_in") : 0;
         List<LogRecord> records = new ArrayList<>();
@@ -96,7 +96,7 @@ public final class PostgresLog implements Log, LogHeads {
             }
         }
         // The cursor must pass a deleted event now, and not sleep until the next one is due.
-        return new Slab(records, eventDeleted ? Optional.empty() : Optional.ofNullable(dueIn));
+        return new Batch(records, eventDeleted ? Optional.empty() : Optional.ofNullable(dueIn));
     }
 
     @Override

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.log;
 
+import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.LogProbes;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.internal.LogProbes;
 import java.sql.ResultSet;
 import java.time.Instant;
 import java.util.List;

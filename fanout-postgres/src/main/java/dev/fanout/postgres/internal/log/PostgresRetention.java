@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.log;
 
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Retention;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Parameters;
@@ -8,9 +11,6 @@ import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Retention;
-import dev.fanout.spi.StreamPartition;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;

@@ -2,11 +2,11 @@
 package dev.fanout.postgres.internal.log;
 
 import dev.fanout.Event;
+import dev.fanout.internal.store.Tenants;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Tenants;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;

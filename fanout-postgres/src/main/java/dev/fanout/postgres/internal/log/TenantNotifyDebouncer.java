@@ -2,9 +2,9 @@
 package dev.fanout.postgres.internal.log;
 
 import dev.fanout.FanoutException;
+import dev.fanout.internal.store.Platform;
 import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Platform;
 import java.sql.PreparedStatement;
 import java.time.Duration;
 import java.util.HashSet;

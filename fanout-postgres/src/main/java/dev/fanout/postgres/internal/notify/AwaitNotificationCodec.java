@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.notify;
 
-import dev.fanout.spi.Wakes.Awaited;
+import dev.fanout.internal.store.Notifications.Awaited;
 import java.util.Optional;
 
 /** Encodes an {@link Awaited} as the payload {@code child/partition/entity/version}. Child names contain no slash. */

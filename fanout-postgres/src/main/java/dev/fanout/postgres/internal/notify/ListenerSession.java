@@ -90,7 +90,7 @@ final class ListenerSession implements AutoCloseable {
                         "08003");
             }
         }
-        // MUST be a later statement: every append that skipped its NOTIFY needs a lower id. See PostgresWakes.
+        // MUST be a later statement: every append that skipped its NOTIFY needs a lower id. See PostgresNotifications.
         try (PreparedStatement statement = prepare("notify/read-next-transaction-id")) {
             return queryLong(statement);
         }

@@ -2,16 +2,16 @@
 package dev.fanout.postgres.internal.notify;
 
 import dev.fanout.WakeMode;
+import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.store.Limits;
+import dev.fanout.internal.store.Notifications.Listener;
+import dev.fanout.internal.store.PendingChanges;
 import dev.fanout.postgres.internal.jdbc.ChannelNames;
 import dev.fanout.postgres.internal.jdbc.DirectConnections;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.notify.ListenerSession.Holder;
 import dev.fanout.postgres.internal.notify.ListenerSession.Notice;
-import dev.fanout.spi.Limits;
-import dev.fanout.spi.Wakes.Hearer;
-import dev.fanout.spi.internal.FanoutThread;
-import dev.fanout.spi.internal.PendingChanges;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * releases a lock soon. Either way it dispatches a notification immediately. The thread sees a lock request
  * only when its wait ends. Under load, when it matters that appends stop notifying, the next notification ends it.
  *
- * <p>Invariants: LISTEN completes before the {@link Hearer} is notified of the connection. When a connection ends, all
+ * <p>Invariants: LISTEN completes before the {@link Listener} is notified of the connection. When a connection ends, all
  * locks are marked as lost before the next attempt. Attempts are at least one second apart.
  *
  * <p>A ping detects a half-open connection. It is sent after {@link #PING_INTERVAL} without a response and times out after
@@ -92,7 +92,7 @@ final class NotificationListener implements Runnable {
 
     private final StoreContext storeContext;
     private final WakeLockRequests wakeLockRequests;
-    private final Hearer receiver;
+    private final Listener receiver;
     private final Map<String, Consumer<String>> channels = new HashMap<>();
     private final Map<Integer, LockRetry> lockRetries = new HashMap<>();
     private final Thread thread;
@@ -104,7 +104,7 @@ final class NotificationListener implements Runnable {
     NotificationListener(
             StoreContext storeContext,
             WakeLockRequests wakeLockRequests,
-            Hearer receiver,
+            Listener receiver,
             Function<Supplier<Thread>, Thread> threads) {
         this.thread = threads.apply(() -> new FanoutThread(this, "fanout-listener"));
         this.storeContext = storeContext;

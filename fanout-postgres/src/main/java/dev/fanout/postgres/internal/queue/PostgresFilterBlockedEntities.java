@@ -3,6 +3,11 @@ package dev.fanout.postgres.internal.queue;
 
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
+import dev.fanout.internal.store.Blocks;
+import dev.fanout.internal.store.BoundedUnparking;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.ParkedSelections;
 import dev.fanout.postgres.internal.cursor.EnqueueStatementCollector;
 import dev.fanout.postgres.internal.cursor.PostgresParked;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
@@ -10,11 +15,6 @@ import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Blocks;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Parked.Wish;
-import dev.fanout.spi.internal.BoundedUnparking;
-import dev.fanout.spi.internal.ParkedSelections;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -67,8 +67,8 @@ public record PostgresFilterBlockedEntities(StoreContext storeContext) implement
     }
 
     @Override
-    public long unpark(String queue, String tenant, String id, Optional<EntityRef> entity, Wish action) {
-        long discards = action == Wish.DISCARD ? Long.MAX_VALUE : 0;
+    public long unpark(String queue, String tenant, String id, Optional<EntityRef> entity, Action action) {
+        long discards = action == Action.DISCARD ? Long.MAX_VALUE : 0;
         return unparkUntil(queue, tenant, id, entity, ParkedSelections.UNBOUNDED, discards);
     }
 

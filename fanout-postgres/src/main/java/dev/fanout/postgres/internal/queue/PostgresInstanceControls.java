@@ -2,11 +2,11 @@
 package dev.fanout.postgres.internal.queue;
 
 import dev.fanout.Queue.InstanceStatus;
+import dev.fanout.internal.store.InstanceControls;
+import dev.fanout.internal.store.SelectiveClaims;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.internal.InstanceControls;
-import dev.fanout.spi.internal.SelectiveClaims;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.queue;
 
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Claims.InstanceQueue;
+import dev.fanout.internal.store.ItemRetries;
+import dev.fanout.internal.store.SelectiveClaims;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Claims.Line;
-import dev.fanout.spi.internal.ItemRetries;
-import dev.fanout.spi.internal.SelectiveClaims;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -100,7 +100,7 @@ public record PostgresItemRetries(StoreContext storeContext) implements ItemRetr
                 return MultiResults.of(statement)
                         .skip(1)
                         .all(row -> new Failing(
-                                new Line(row.getLong(1), row.getString(2), row.getString(3)),
+                                new InstanceQueue(row.getLong(1), row.getString(2), row.getString(3)),
                                 row.getLong(4),
                                 Duration.of(row.getLong(5), ChronoUnit.MICROS),
                                 row.getString(6)));

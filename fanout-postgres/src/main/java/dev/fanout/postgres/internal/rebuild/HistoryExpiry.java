@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.rebuild;
 
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.History.Expired;
+import dev.fanout.internal.store.Lease;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.History.Expired;
-import dev.fanout.spi.Lease;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;

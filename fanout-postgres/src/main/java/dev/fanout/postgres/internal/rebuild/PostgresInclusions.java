@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.rebuild;
 
+import dev.fanout.internal.store.History.Order;
+import dev.fanout.internal.store.Inclusions;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.topology.InclusionStatements;
 import dev.fanout.postgres.internal.topology.InclusionStatements.Pending;
 import dev.fanout.postgres.internal.topology.LayoutRegistry;
-import dev.fanout.spi.History.Order;
-import dev.fanout.spi.internal.Inclusions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.rebuild;
 
+import dev.fanout.internal.store.Layout.Rebuilding;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.OrderedHistory;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Layout.Rebuilding;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.internal.OrderedHistory;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;

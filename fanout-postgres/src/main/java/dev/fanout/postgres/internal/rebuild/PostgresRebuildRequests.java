@@ -2,14 +2,14 @@
 package dev.fanout.postgres.internal.rebuild;
 
 import dev.fanout.Rebuilds.Option;
+import dev.fanout.internal.store.Causes;
+import dev.fanout.internal.store.History.Order;
+import dev.fanout.internal.store.RebuildRequests;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Causes;
-import dev.fanout.spi.History.Order;
-import dev.fanout.spi.RebuildRequests;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

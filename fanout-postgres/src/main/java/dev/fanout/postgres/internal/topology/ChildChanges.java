@@ -2,12 +2,12 @@
 package dev.fanout.postgres.internal.topology;
 
 import dev.fanout.ChildSpec.Kind;
+import dev.fanout.internal.store.Attachments.Stored;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.DeclarationChanges;
+import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Statements;
-import dev.fanout.spi.Attachments.Stored;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.DeclarationChanges;
-import dev.fanout.spi.Layout.Attachment;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

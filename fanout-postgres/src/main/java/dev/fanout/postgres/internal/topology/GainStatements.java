@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.topology;
 
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.Gains;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Statements;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.internal.Gains;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;

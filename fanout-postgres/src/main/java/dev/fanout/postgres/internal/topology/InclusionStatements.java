@@ -2,13 +2,13 @@
 package dev.fanout.postgres.internal.topology;
 
 import dev.fanout.StreamSpec;
+import dev.fanout.internal.store.AttachmentEpochs;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.InclusionRules;
+import dev.fanout.internal.store.Inclusions;
+import dev.fanout.internal.store.Layout;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Statements;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.internal.AttachmentEpochs;
-import dev.fanout.spi.internal.InclusionRules;
-import dev.fanout.spi.internal.Inclusions;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;

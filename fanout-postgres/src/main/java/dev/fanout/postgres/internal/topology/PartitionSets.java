@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.topology;
 
-import dev.fanout.spi.Layout;
+import dev.fanout.internal.store.Layout;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -3,14 +3,14 @@ package dev.fanout.postgres.internal.topology;
 
 import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.FilterHistories;
+import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.internal.FilterHistories;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Collection;

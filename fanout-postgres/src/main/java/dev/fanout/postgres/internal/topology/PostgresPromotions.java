@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.topology;
 
+import dev.fanout.internal.store.Attachments;
+import dev.fanout.internal.store.Promotions;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.spi.Attachments;
-import dev.fanout.spi.internal.Promotions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;

@@ -2,9 +2,9 @@
 package dev.fanout.testkit.contract;
 
 import dev.fanout.EntityRef;
-import dev.fanout.spi.Appends.EntityAppend;
-import dev.fanout.spi.Appends.NewEvent;
-import dev.fanout.spi.Appends.Route;
+import dev.fanout.internal.store.Appends.EntityAppend;
+import dev.fanout.internal.store.Appends.NewEvent;
+import dev.fanout.internal.store.Appends.Route;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

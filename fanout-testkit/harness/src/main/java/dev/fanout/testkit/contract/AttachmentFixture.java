@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.contract;
 
-import dev.fanout.spi.Attachments;
-import dev.fanout.spi.Attachments.Stored;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.Attachments;
+import dev.fanout.internal.store.Attachments.Stored;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.LogRecord;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,10 +39,10 @@ abstract class AttachmentFixture<T> extends StoreFixture<T> {
         return records.get(0).entityNo();
     }
 
-    Advance checkpoint(Lease lease, Attachment attachment, long records, Counts lost) {
+    Checkpoint checkpoint(Lease lease, Attachment attachment, long records, Counts lost) {
         Cursor from = store.cursors().cursor(attachment, 0);
         Counts counts = lost.plus(new Counts(records - lost.sum(), 0, 0, 0, 0, 0, 0));
-        return new Advance(
+        return new Checkpoint(
                 lease,
                 attachment,
                 0,

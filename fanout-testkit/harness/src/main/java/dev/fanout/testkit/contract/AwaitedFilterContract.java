@@ -5,24 +5,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Claims.Holding;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Blocked;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Parked.Request;
-import dev.fanout.spi.internal.AttemptLimit;
-import dev.fanout.spi.internal.EventAttempts;
-import dev.fanout.spi.internal.EventAttempts.Count;
-import dev.fanout.spi.internal.FilterHistories;
-import dev.fanout.spi.internal.FilterHistories.Rejections;
-import dev.fanout.spi.internal.ItemRetries;
-import dev.fanout.spi.internal.ItemRetries.Stalled;
-import dev.fanout.spi.internal.SelectiveClaims;
+import dev.fanout.internal.store.AttemptLimit;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Claims.Holding;
+import dev.fanout.internal.store.Cursors.Blocked;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.EventAttempts;
+import dev.fanout.internal.store.EventAttempts.Count;
+import dev.fanout.internal.store.FilterHistories;
+import dev.fanout.internal.store.FilterHistories.Rejections;
+import dev.fanout.internal.store.ItemRetries;
+import dev.fanout.internal.store.ItemRetries.Stalled;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Parked.Request;
+import dev.fanout.internal.store.SelectiveClaims;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -141,9 +141,9 @@ abstract class AwaitedFilterContract<T> extends QueueFixture<T> {
         Cursor from = store.cursors().cursor(queue, 0);
         Blocked blocked =
                 new Blocked(record.entityNo(), 1, "parked", rejectedBy == null ? 1 : 0, 0, false, false, rejectedBy);
-        Parking parking = new Parking(List.of(blocked), List.of(Aside.of(record)), List.of());
+        Parking parking = new Parking(List.of(blocked), List.of(ParkedRecord.of(record)), List.of());
         store.cursors()
-                .advance(new Advance(
+                .advance(new Checkpoint(
                         lease,
                         queue,
                         0,

@@ -4,12 +4,12 @@ package dev.fanout.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.InstanceSpec;
-import dev.fanout.spi.Blocks;
-import dev.fanout.spi.Blocks.Block;
-import dev.fanout.spi.Blocks.Decided;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Parked.Wish;
-import dev.fanout.spi.Queues.Enqueued;
+import dev.fanout.internal.store.Blocks;
+import dev.fanout.internal.store.Blocks.Block;
+import dev.fanout.internal.store.Blocks.Decided;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Queues.Enqueued;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -71,7 +71,7 @@ abstract class BlockContract<T> extends QueueFixture<T> {
         block(false);
 
         assertThat(blocks.parked(QUEUE, TENANT, ID, 9)).isEmpty();
-        assertThat(unpark(Wish.DISCARD)).isZero();
+        assertThat(unpark(Action.DISCARD)).isZero();
         assertThat(undecided()).hasSize(3);
     }
 
@@ -80,7 +80,7 @@ abstract class BlockContract<T> extends QueueFixture<T> {
         block(true);
         assertThat(blocks.parked(QUEUE, TENANT, ID, 9)).hasSize(1);
 
-        assertThat(unpark(Wish.REQUEUE)).isEqualTo(1);
+        assertThat(unpark(Action.REQUEUE)).isEqualTo(1);
         assertThat(blocks.of(QUEUE, 0)).extracting(Block::parked).containsExactly(false);
         assertThat(undecided()).hasSize(3);
     }
@@ -89,7 +89,7 @@ abstract class BlockContract<T> extends QueueFixture<T> {
     void a_discard_unparks_an_entity_without_its_events() {
         block(true);
 
-        assertThat(unpark(Wish.DISCARD)).isEqualTo(1);
+        assertThat(unpark(Action.DISCARD)).isEqualTo(1);
         assertThat(blocks.of(QUEUE, 0)).extracting(Block::parked).containsExactly(false);
         assertThat(undecided()).isEmpty();
     }
@@ -116,7 +116,7 @@ abstract class BlockContract<T> extends QueueFixture<T> {
         enqueue(new Enqueued(List.of(), List.of(), Set.of(), changes, Map.of()));
     }
 
-    private long unpark(Wish action) {
+    private long unpark(Action action) {
         return blocks.unpark(QUEUE, TENANT, ID, Optional.empty(), action);
     }
 

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.InstanceSpec;
 import dev.fanout.InstanceSpec.Policy;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Claims.Holding;
-import dev.fanout.spi.Claims.Line;
-import dev.fanout.spi.Queues.Registration;
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Claims.Holding;
+import dev.fanout.internal.store.Claims.InstanceQueue;
+import dev.fanout.internal.store.Queues.Registration;
+import dev.fanout.internal.store.Store;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -81,9 +81,9 @@ abstract class BusyQueueContract<T> extends QueueFixture<T> {
                 .toList();
         claims.hold(claim(instanceNos.get(0), 1), BACK);
         claims.hold(claim(instanceNos.get(1), 1), BACK);
-        assertThat(claims.lines(QUEUE, 0, 2)).extracting(Line::no).isEqualTo(instanceNos.subList(0, 2));
+        assertThat(claims.lines(QUEUE, 0, 2)).extracting(InstanceQueue::no).isEqualTo(instanceNos.subList(0, 2));
         assertThat(claims.lines(QUEUE, instanceNos.get(1), 2))
-                .extracting(Line::no)
+                .extracting(InstanceQueue::no)
                 .containsExactly(instanceNos.get(2));
     }
 

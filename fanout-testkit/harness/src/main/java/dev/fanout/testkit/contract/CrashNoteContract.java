@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.internal.CrashNotes;
-import dev.fanout.spi.internal.CrashNotes.Crashes;
+import dev.fanout.internal.store.CrashNotes;
+import dev.fanout.internal.store.CrashNotes.Crashes;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.Lease;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -4,17 +4,17 @@ package dev.fanout.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.fanout.spi.Attachments.Holding;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Gate;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.Attachments.Holding;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.Gate;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.StaleStateException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -56,7 +56,7 @@ abstract class CursorContract<T> extends StoreFixture<T> {
         store.cursors().advance(checkpoint(AT_TWO, freed));
         assertThat(cursor()).isEqualTo(freed);
         assertThatThrownBy(() -> store.cursors().advance(checkpoint(AT_TWO, AT_TWO.next(3, TWO))))
-                .isInstanceOf(ForgottenException.class);
+                .isInstanceOf(StaleStateException.class);
     }
 
     @Test
@@ -64,7 +64,7 @@ abstract class CursorContract<T> extends StoreFixture<T> {
         store.cursors().advance(checkpoint(Cursor.START, AT_TWO));
         Cursor elsewhere = new Cursor(AT_TWO.step(), 3, TWO);
         assertThatThrownBy(() -> store.cursors().advance(checkpoint(elsewhere, elsewhere.next(4, TWO))))
-                .isInstanceOf(ForgottenException.class);
+                .isInstanceOf(StaleStateException.class);
         assertThat(cursor()).isEqualTo(AT_TWO);
     }
 
@@ -116,17 +116,17 @@ abstract class CursorContract<T> extends StoreFixture<T> {
     @Test
     void a_checkpoint_not_based_on_the_head_writes_nothing() {
         store.cursors().advance(checkpoint(Cursor.START, AT_TWO));
-        Advance behind = gating(0, 3, Map.of(1L, 9L), Map.of());
-        Advance ahead = gating(3, 4, Map.of(1L, 9L), Map.of());
-        assertThatThrownBy(() -> store.cursors().advance(behind)).isInstanceOf(ForgottenException.class);
-        assertThatThrownBy(() -> store.cursors().advance(ahead)).isInstanceOf(ForgottenException.class);
+        Checkpoint behind = gating(0, 3, Map.of(1L, 9L), Map.of());
+        Checkpoint ahead = gating(3, 4, Map.of(1L, 9L), Map.of());
+        assertThatThrownBy(() -> store.cursors().advance(behind)).isInstanceOf(StaleStateException.class);
+        assertThatThrownBy(() -> store.cursors().advance(ahead)).isInstanceOf(StaleStateException.class);
         assertThat(cursor()).isEqualTo(AT_TWO);
         assertThat(gates(1L)).isEmpty();
     }
 
     @Test
     void a_stale_lease_writes_nothing() {
-        Advance stale = gating(0, 2, Map.of(1L, 9L), Map.of());
+        Checkpoint stale = gating(0, 2, Map.of(1L, 9L), Map.of());
         lease = takeOver(lease);
         assertThatThrownBy(() -> store.cursors().advance(stale)).isInstanceOf(FencedException.class);
         assertThat(cursor().position()).isZero();
@@ -169,7 +169,7 @@ abstract class CursorContract<T> extends StoreFixture<T> {
                 Cursor current = new Cursor(from.applyAsLong(n), from.applyAsLong(n), new Counts(n, 0, 0, 0, 0, 0, 0));
                 Cursor behind = current.next(current.position() + 1, new Counts(1, 0, 0, 0, 0, 0, 0));
                 Map<Long, Long> passed = n == 0 ? Map.of() : Map.of(1L, n);
-                Advance checkpoint = new Advance(
+                Checkpoint checkpoint = new Checkpoint(
                         owned,
                         child,
                         partition,
@@ -183,7 +183,7 @@ abstract class CursorContract<T> extends StoreFixture<T> {
                 try {
                     store.cursors().advance(checkpoint);
                     written++;
-                } catch (FencedException | ForgottenException refused) {
+                } catch (FencedException | StaleStateException refused) {
                     // counted as not written
                 }
             }
@@ -194,7 +194,7 @@ abstract class CursorContract<T> extends StoreFixture<T> {
     @Test
     void another_epoch_writes_nothing() {
         Layout.Attachment ended = ofAnotherEpoch(child("search"));
-        Advance checkpoint = new Advance(
+        Checkpoint checkpoint = new Checkpoint(
                 lease,
                 ended,
                 0,
@@ -227,7 +227,7 @@ abstract class CursorContract<T> extends StoreFixture<T> {
                 last.entityNo(),
                 last.size(),
                 records.get(0).event());
-        assertThatThrownBy(() -> store.cursors().advance(upTo(other))).isInstanceOf(ForgottenException.class);
+        assertThatThrownBy(() -> store.cursors().advance(upTo(other))).isInstanceOf(StaleStateException.class);
         assertThat(cursor().position()).isZero();
         assertThat(gates(1L)).isEmpty();
     }
@@ -237,7 +237,7 @@ abstract class CursorContract<T> extends StoreFixture<T> {
         LogRecord last = published("a", "b").get(1);
         LogRecord lost =
                 new LogRecord(1, last.committedAt().minusNanos(1_000), last.entityNo(), last.size(), last.event());
-        assertThatThrownBy(() -> store.cursors().advance(upTo(lost))).isInstanceOf(ForgottenException.class);
+        assertThatThrownBy(() -> store.cursors().advance(upTo(lost))).isInstanceOf(StaleStateException.class);
         assertThat(cursor().position()).isZero();
     }
 
@@ -245,7 +245,7 @@ abstract class CursorContract<T> extends StoreFixture<T> {
     void a_checkpoint_over_records_that_the_log_has_lost_writes_nothing() throws Exception {
         LogRecord last = published("a", "b").get(1);
         LogRecord gone = new LogRecord(2, last.committedAt(), last.entityNo(), last.size(), last.event());
-        assertThatThrownBy(() -> store.cursors().advance(upTo(gone))).isInstanceOf(ForgottenException.class);
+        assertThatThrownBy(() -> store.cursors().advance(upTo(gone))).isInstanceOf(StaleStateException.class);
         assertThat(cursor().position()).isZero();
     }
 
@@ -257,10 +257,10 @@ abstract class CursorContract<T> extends StoreFixture<T> {
         return read(assets(0));
     }
 
-    private Advance upTo(LogRecord last) {
+    private Checkpoint upTo(LogRecord last) {
         long to = last.position() + 1;
         Cursor behind = new Cursor(1, to, TWO);
-        return new Advance(
+        return new Checkpoint(
                 lease,
                 child("search"),
                 0,
@@ -365,16 +365,16 @@ abstract class CursorContract<T> extends StoreFixture<T> {
         return versions;
     }
 
-    private Advance checkpoint(Cursor from, Cursor to) {
-        return new Advance(
+    private Checkpoint checkpoint(Cursor from, Cursor to) {
+        return new Checkpoint(
                 lease, child("search"), 0, from, to, Map.of(), Map.of(), Parking.NONE, List.of(), Optional.empty());
     }
 
     /** Builds a checkpoint as if each earlier one had advanced by one position. */
-    private Advance gating(long from, long to, Map<Long, Long> gates, Map<Long, Long> passed) {
+    private Checkpoint gating(long from, long to, Map<Long, Long> gates, Map<Long, Long> passed) {
         Cursor current = new Cursor(from, from, TWO);
         Cursor behind = new Cursor(from + 1, to, TWO);
-        return new Advance(
+        return new Checkpoint(
                 lease, child("search"), 0, current, behind, gates, passed, Parking.NONE, List.of(), Optional.empty());
     }
 }

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.StartRefusedException;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Log.Slab;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Log.Batch;
+import dev.fanout.internal.store.LogRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -35,7 +35,7 @@ abstract class DelayContract<T> extends StoreFixture<T> {
     @Test
     void a_record_is_withheld_until_due_and_the_remaining_time_is_reported() throws Exception {
         publish("a");
-        Slab slab = read(0, 10, 1_000, DAY);
+        Batch slab = read(0, 10, 1_000, DAY);
         assertThat(slab.records()).isEmpty();
         assertThat(slab.dueIn().orElseThrow()).isBetween(DAY.minusMinutes(5), DAY);
     }
@@ -53,7 +53,7 @@ abstract class DelayContract<T> extends StoreFixture<T> {
         publish("a");
         Instant due = committedAt(0).plus(GAP);
         Awaitility.await("the record is due").until(() -> {
-            Slab slab = read(0, 10, 1_000, GAP);
+            Batch slab = read(0, 10, 1_000, GAP);
             Instant after = now();
             assertThat(slab.records().isEmpty()).isEqualTo(slab.dueIn().isPresent());
             assertThat(slab.records().isEmpty() || !after.isBefore(due)).isTrue();
@@ -68,7 +68,7 @@ abstract class DelayContract<T> extends StoreFixture<T> {
         awaitGap();
         publish("a", "a");
         Awaitility.await("a read that falls between").until(() -> {
-            Slab slab = read(0, 10, 1_000, delayBetween(1, 2));
+            Batch slab = read(0, 10, 1_000, delayBetween(1, 2));
             assertThat(slab.records())
                     .isEqualTo(read(assets(0)).subList(0, slab.records().size()));
             return slab.records().size() == 2 && slab.dueIn().isPresent();
@@ -80,10 +80,10 @@ abstract class DelayContract<T> extends StoreFixture<T> {
         publish("a", "a", "a");
         Duration tiny = Duration.ofNanos(1_000);
         Awaitility.await().until(() -> read(0, 10, 1_000, tiny).records().size() == 3);
-        Slab two = read(0, 2, 1_000, tiny);
+        Batch two = read(0, 2, 1_000, tiny);
         assertThat(two.records()).extracting(LogRecord::position).containsExactly(0L, 1L);
         assertThat(two.dueIn()).isEmpty();
-        Slab bytes = read(1, 10, 2L * PAYLOAD.length() - 1, tiny);
+        Batch bytes = read(1, 10, 2L * PAYLOAD.length() - 1, tiny);
         assertThat(bytes.records()).extracting(LogRecord::position).containsExactly(1L);
         assertThat(bytes.dueIn()).isEmpty();
         assertThat(read(0, 10, 1, tiny).records())
@@ -97,7 +97,7 @@ abstract class DelayContract<T> extends StoreFixture<T> {
         awaitGap();
         publish("a");
         Awaitility.await("a read that falls between").until(() -> {
-            Slab slab = read(0, 1, 1, delayBetween(0, 1));
+            Batch slab = read(0, 1, 1, delayBetween(0, 1));
             return slab.records().size() == 1 && slab.dueIn().isPresent();
         });
     }
@@ -105,7 +105,7 @@ abstract class DelayContract<T> extends StoreFixture<T> {
     @Test
     void there_is_nothing_at_the_end_and_nothing_to_wait_for() throws Exception {
         publish("a");
-        assertThat(read(1, 10, 1_000, DAY)).isEqualTo(new Slab(List.of(), Optional.empty()));
+        assertThat(read(1, 10, 1_000, DAY)).isEqualTo(new Batch(List.of(), Optional.empty()));
         assertThat(store.log().read(assets(1), 0, 10, 1_000, DAY).dueIn()).isEmpty();
     }
 
@@ -188,7 +188,7 @@ abstract class DelayContract<T> extends StoreFixture<T> {
         return read(assets(0)).get(position).committedAt();
     }
 
-    private Slab read(long from, int limit, long bytes, Duration delay) {
+    private Batch read(long from, int limit, long bytes, Duration delay) {
         return store.log().read(assets(0), from, limit, bytes, delay);
     }
 

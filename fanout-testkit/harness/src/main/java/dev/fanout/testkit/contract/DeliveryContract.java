@@ -4,15 +4,15 @@ package dev.fanout.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Gate;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Lease;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.Gate;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.StaleStateException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -66,7 +66,7 @@ abstract class DeliveryContract<T> extends StoreFixture<T> {
 
     @Test
     void a_delivery_under_a_stale_lease_is_rolled_back() throws Exception {
-        Advance stale = checkpoint(0, child("table"));
+        Checkpoint stale = checkpoint(0, child("table"));
         takeOver(lease);
         assertThatThrownBy(() -> deliver(stale)).isInstanceOf(FencedException.class);
         assertNothing();
@@ -74,7 +74,7 @@ abstract class DeliveryContract<T> extends StoreFixture<T> {
 
     @Test
     void a_delivery_not_based_on_the_head_is_rolled_back() throws Exception {
-        assertThatThrownBy(() -> deliver(checkpoint(3, child("table")))).isInstanceOf(ForgottenException.class);
+        assertThatThrownBy(() -> deliver(checkpoint(3, child("table")))).isInstanceOf(StaleStateException.class);
         assertNothing();
     }
 
@@ -87,12 +87,12 @@ abstract class DeliveryContract<T> extends StoreFixture<T> {
 
     @Test
     void after_a_failure_the_same_checkpoint_succeeds() throws Exception {
-        assertThatThrownBy(() -> deliver(checkpoint(3, child("table")))).isInstanceOf(ForgottenException.class);
+        assertThatThrownBy(() -> deliver(checkpoint(3, child("table")))).isInstanceOf(StaleStateException.class);
         assertThat(deliver(checkpoint(0, child("table")))).isTrue();
         assertThat(harness.get("row")).contains("1");
     }
 
-    private boolean deliver(Advance checkpoint) throws Exception {
+    private boolean deliver(Checkpoint checkpoint) throws Exception {
         return store.cursors().advance("search", tx -> {
             harness.put(tx, "row", "1");
             return checkpoint;
@@ -105,10 +105,10 @@ abstract class DeliveryContract<T> extends StoreFixture<T> {
         assertThat(store.cursors().gates(child("table"), List.of(5L))).isEmpty();
     }
 
-    private Advance checkpoint(long from, Layout.Attachment attachment) {
+    private Checkpoint checkpoint(long from, Layout.Attachment attachment) {
         Cursor current = new Cursor(0, from, Counts.NONE);
         Cursor behind = current.next(from + 1, new Counts(1, 0, 0, 0, 0, 0, 0));
-        return new Advance(
+        return new Checkpoint(
                 lease,
                 attachment,
                 0,

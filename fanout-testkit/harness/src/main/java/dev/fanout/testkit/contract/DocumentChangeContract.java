@@ -4,7 +4,7 @@ package dev.fanout.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.fanout.spi.internal.PendingChanges;
+import dev.fanout.internal.store.PendingChanges;
 import dev.fanout.testkit.internal.DocumentChangeRows;
 import java.time.Duration;
 import java.util.Optional;

@@ -12,30 +12,30 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.ParkedEntity;
 import dev.fanout.Queue;
 import dev.fanout.Status;
-import dev.fanout.spi.Blocks;
-import dev.fanout.spi.Blocks.Block;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Claims.Dead;
-import dev.fanout.spi.Claims.Holding;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.Distances.Failed;
-import dev.fanout.spi.Erasures;
-import dev.fanout.spi.Erasures.Batch;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Parked.Request;
-import dev.fanout.spi.Parked.Wish;
-import dev.fanout.spi.Queues.Behind;
-import dev.fanout.spi.Queues.Enqueued;
-import dev.fanout.spi.internal.ErasureEvidence;
-import dev.fanout.spi.internal.ErasureEvidence.ErasedTypes;
-import dev.fanout.spi.internal.ErasureEvidence.OfChild;
-import dev.fanout.spi.internal.ErasureEvidence.OfQueue;
+import dev.fanout.internal.store.Blocks;
+import dev.fanout.internal.store.Blocks.Block;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Claims.Dead;
+import dev.fanout.internal.store.Claims.Holding;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.ErasureEvidence;
+import dev.fanout.internal.store.ErasureEvidence.ErasedTypes;
+import dev.fanout.internal.store.ErasureEvidence.OfChild;
+import dev.fanout.internal.store.ErasureEvidence.OfQueue;
+import dev.fanout.internal.store.Erasures;
+import dev.fanout.internal.store.Erasures.Batch;
+import dev.fanout.internal.store.Lag.Failed;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Parked.Request;
+import dev.fanout.internal.store.Queues.Behind;
+import dev.fanout.internal.store.Queues.Enqueued;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -245,7 +245,7 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
                         items(instanceNo, List.of(read(assets(0)).get(3))),
                         List.of()),
                 Map.of()));
-        store.distances().failed(List.of(new Failed(child("search").no(), 0, "mail")));
+        store.lag().failed(List.of(new Failed(child("search").no(), 0, "mail")));
 
         assertThat(erasures.clearCauses(GRACE, 10)).isEqualTo(3);
 
@@ -254,7 +254,7 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
                 .containsExactlyInAnyOrder(Erasures.CAUSE, "mail");
         assertThat(store.parked().requests(child("search"), 0, 10))
                 .extracting(Request::entityNo, Request::wish)
-                .containsExactly(tuple(ofA.entityNo(), Wish.REQUEUE));
+                .containsExactly(tuple(ofA.entityNo(), Action.REQUEUE));
         assertThat(claims.dead(List.of(instanceNo), 10))
                 .extracting(Dead::cause)
                 .containsExactlyInAnyOrder(Erasures.CAUSE, "mail");
@@ -271,7 +271,7 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
     void the_last_failures_of_children_are_kept_again_after_the_grace_period() {
         erasures.erase(List.of(A));
         erasures.clearCauses(Duration.ZERO, 10);
-        store.distances().failed(List.of(new Failed(child("search").no(), 0, "down")));
+        store.lag().failed(List.of(new Failed(child("search").no(), 0, "down")));
 
         erasures.clearCauses(Duration.ZERO, 10);
 
@@ -289,7 +289,7 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
     }
 
     private List<String> storedFailures() {
-        return store.distances().read().places().stream()
+        return store.lag().read().places().stream()
                 .flatMap(place -> place.failure().stream())
                 .map(Status.Failure::cause)
                 .toList();
@@ -301,11 +301,11 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
                         .map(record -> StoreRecords.blocked(
                                 record.entityNo(), record.event().version(), "mail", 3, 0))
                         .toList(),
-                Stream.of(records).map(Aside::of).toList(),
+                Stream.of(records).map(ParkedRecord::of).toList(),
                 List.of());
         Cursor to = Cursor.START.next(records.length, new Counts(0, 0, 0, 0, records.length, 0, 0));
         store.cursors()
-                .advance(new Advance(
+                .advance(new Checkpoint(
                         take("child/search/0"),
                         child("search"),
                         0,

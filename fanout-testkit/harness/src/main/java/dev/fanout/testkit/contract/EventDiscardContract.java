@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.EntityRef;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Leases.Asked;
-import dev.fanout.spi.internal.EventDiscards;
-import dev.fanout.spi.internal.EventDiscards.Discard;
+import dev.fanout.internal.store.EventDiscards;
+import dev.fanout.internal.store.EventDiscards.Discard;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Leases.Asked;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 

@@ -4,20 +4,20 @@ package dev.fanout.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.fanout.spi.Appends.Route;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Forward;
-import dev.fanout.spi.Cursors.Freed;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Outbox.Placed;
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Appends.Route;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.Forward;
+import dev.fanout.internal.store.Cursors.Freed;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Outbox.Placed;
+import dev.fanout.internal.store.StaleStateException;
+import dev.fanout.internal.store.Store;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -95,7 +95,7 @@ abstract class ForwardContract<T> extends StoreFixture<T> {
 
     @Test
     void a_stale_lease_forwards_nothing() {
-        Advance stale = forwarding(0, 0, 1, 2);
+        Checkpoint stale = forwarding(0, 0, 1, 2);
         lease = takeOver(lease);
         assertThatThrownBy(() -> store.cursors().advance(stale)).isInstanceOf(FencedException.class);
         assertThat(waiting()).isZero();
@@ -107,14 +107,14 @@ abstract class ForwardContract<T> extends StoreFixture<T> {
     void a_repeated_checkpoint_forwards_nothing() {
         store.cursors().advance(forwarding(0, 0, 1, 2));
         assertThatThrownBy(() -> store.cursors().advance(forwarding(0, 0, 1, 2)))
-                .isInstanceOf(ForgottenException.class);
+                .isInstanceOf(StaleStateException.class);
         assertThat(waiting()).isEqualTo(3);
     }
 
     @Test
     void a_record_that_the_log_does_not_hold_stops_the_whole_checkpoint() {
         assertThatThrownBy(() -> store.cursors().advance(forwarding(0, beyondTheLog(), records.get(0))))
-                .isInstanceOf(ForgottenException.class);
+                .isInstanceOf(StaleStateException.class);
         assertThat(waiting()).isZero();
         assertThat(store.cursors().cursor(child("search"), 0)).isEqualTo(Cursor.START);
     }
@@ -123,19 +123,19 @@ abstract class ForwardContract<T> extends StoreFixture<T> {
     void forwarding_wakes_only_a_sleeping_relay() throws Exception {
         Store<T> other = anotherNode();
         RecordingListener listener = new RecordingListener();
-        other.wakes().listen(listener);
+        other.notifications().listen(listener);
         listener.until("connected");
         store.cursors().advance(forwarding(0, 0));
         listener.until("appended " + PollBuilder.LANE);
 
         Awaitility.await("the lane is held")
                 .atMost(Duration.ofSeconds(30))
-                .until(() -> other.wakes().hold(PollBuilder.LANE));
+                .until(() -> other.notifications().hold(PollBuilder.LANE));
         store.cursors().advance(forwarding(1, 1));
         long node = store.leases().join("fence", Duration.ofSeconds(10), Set.of());
         store.leases().release(store.leases().take("child/fence/0", 0, node).orElseThrow());
         assertThat(listener.until("released")).isEmpty();
-        other.wakes().stop();
+        other.notifications().stop();
     }
 
     @Test
@@ -145,7 +145,7 @@ abstract class ForwardContract<T> extends StoreFixture<T> {
         long version = gone.event().version();
         Parking parkedEvent = new Parking(
                 List.of(StoreRecords.blocked(entity, version, "broken", 1, 0)),
-                List.of(new Aside(entity, version, gone.position(), false)),
+                List.of(new ParkedRecord(entity, version, gone.position(), false)),
                 List.of());
         store.cursors().advance(checkpoint(0, parkedEvent, List.of()));
         Parking freed = new Parking(List.of(), List.of(), List.of(new Freed(entity, version, true)));
@@ -165,12 +165,12 @@ abstract class ForwardContract<T> extends StoreFixture<T> {
         return new Forward(record.position(), record.entityNo(), record.event().version(), route);
     }
 
-    private Advance forwarding(int checkpoint, int... positions) {
+    private Checkpoint forwarding(int checkpoint, int... positions) {
         return forwarding(
                 checkpoint, Arrays.stream(positions).mapToObj(records::get).toArray(LogRecord[]::new));
     }
 
-    private Advance forwarding(int checkpoint, LogRecord... forwarded) {
+    private Checkpoint forwarding(int checkpoint, LogRecord... forwarded) {
         return checkpoint(
                 checkpoint,
                 Arrays.stream(forwarded)
@@ -179,14 +179,14 @@ abstract class ForwardContract<T> extends StoreFixture<T> {
     }
 
     /** Builds the nth checkpoint, as if each had advanced by one position. */
-    private Advance checkpoint(int checkpoint, List<Forward> forwards) {
+    private Checkpoint checkpoint(int checkpoint, List<Forward> forwards) {
         return checkpoint(checkpoint, Parking.NONE, forwards);
     }
 
-    private Advance checkpoint(int checkpoint, Parking parking, List<Forward> forwards) {
+    private Checkpoint checkpoint(int checkpoint, Parking parking, List<Forward> forwards) {
         Cursor from = new Cursor(checkpoint, checkpoint, new Counts(checkpoint, 0, 0, 0, 0, 0, 0));
         Cursor to = from.next(checkpoint + 1L, new Counts(1, 0, 0, 0, 0, 0, 0));
-        return new Advance(
+        return new Checkpoint(
                 lease, child("search"), 0, from, to, Map.of(), Map.of(), parking, forwards, Optional.empty());
     }
 }

@@ -4,12 +4,12 @@ package dev.fanout.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.Frontier.Range;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Outbox.Placed;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.Frontier.Range;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Outbox.Placed;
+import dev.fanout.internal.store.StaleStateException;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -86,9 +86,9 @@ abstract class FrontierContract<T> extends StoreFixture<T> {
         placed(new PollBuilder(lease));
         appended(AppendBuilder.to("a").event(route(assets(0))));
         assertThatThrownBy(() -> publish(new PollBuilder(lease).withKnownTail(assets(0), 2)))
-                .isInstanceOf(ForgottenException.class);
+                .isInstanceOf(StaleStateException.class);
         assertThatThrownBy(() -> publish(new PollBuilder(lease).withKnownTail(assets(1), 1)))
-                .isInstanceOf(ForgottenException.class);
+                .isInstanceOf(StaleStateException.class);
         assertThat(waiting()).isEqualTo(1);
         assertThat(read(assets(0))).hasSize(1);
     }
@@ -151,7 +151,7 @@ abstract class FrontierContract<T> extends StoreFixture<T> {
         Lease lease = takeLane();
         assertThatThrownBy(() ->
                         store.outbox().keep(lease, PollBuilder.LANE, new Frontier(7, List.of()), Map.of(assets(0), 1L)))
-                .isInstanceOf(ForgottenException.class);
+                .isInstanceOf(StaleStateException.class);
         assertThat(store.outbox().frontier(PollBuilder.LANE)).isEqualTo(Frontier.START);
     }
 }

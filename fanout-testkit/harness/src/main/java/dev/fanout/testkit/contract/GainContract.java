@@ -8,12 +8,12 @@ import dev.fanout.Filter;
 import dev.fanout.Settings;
 import dev.fanout.Status.Problem;
 import dev.fanout.StreamSpec;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.internal.Gains;
-import dev.fanout.spi.internal.Gains.Batch;
-import dev.fanout.spi.internal.Gains.Gain;
-import dev.fanout.spi.internal.Gains.Passed;
-import dev.fanout.spi.internal.IncompleteRebuilds;
+import dev.fanout.internal.problem.IncompleteRebuilds;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.Gains;
+import dev.fanout.internal.store.Gains.Batch;
+import dev.fanout.internal.store.Gains.Gain;
+import dev.fanout.internal.store.Gains.Passed;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -91,7 +91,7 @@ abstract class GainContract<T> extends RebuildFixture<T> {
         assertThat(gains("search")).isEmpty();
         assertThat(isReported()).isTrue();
 
-        store.distances().resolve(LACKING.kind(), LACKING.subject());
+        store.lag().resolve(LACKING.kind(), LACKING.subject());
         gains.settle(gain.attachment(), gain.id(), null, List.of(LACKING));
         assertThat(isReported()).isFalse();
     }
@@ -126,7 +126,7 @@ abstract class GainContract<T> extends RebuildFixture<T> {
     }
 
     private boolean isReported() {
-        return store.distances().read().problems().stream()
+        return store.lag().read().problems().stream()
                 .anyMatch(problem -> problem.kind().equals(LACKING.kind()));
     }
 

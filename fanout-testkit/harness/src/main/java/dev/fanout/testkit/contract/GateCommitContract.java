@@ -5,17 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Gate;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.internal.GateCommits;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.Gate;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.GateCommits;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.StaleStateException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -64,7 +64,7 @@ abstract class GateCommitContract<T> extends StoreFixture<T> {
     @Test
     void an_event_commits_once() throws Exception {
         commit(Cursor.START, 0, 1);
-        assertThatThrownBy(() -> commit(Cursor.START, 0, 2)).isInstanceOf(ForgottenException.class);
+        assertThatThrownBy(() -> commit(Cursor.START, 0, 2)).isInstanceOf(StaleStateException.class);
         assertThat(harness.get("row")).contains("0 to 1");
         assertThat(gate()).isEqualTo(1);
     }
@@ -85,10 +85,10 @@ abstract class GateCommitContract<T> extends StoreFixture<T> {
 
     @Test
     void nothing_builds_on_a_lost_gate_or_checkpoint() throws Exception {
-        assertThatThrownBy(() -> commit(Cursor.START, 1, 2)).isInstanceOf(ForgottenException.class);
-        assertThatThrownBy(() -> commit(NEXT, 0, 1)).isInstanceOf(ForgottenException.class);
+        assertThatThrownBy(() -> commit(Cursor.START, 1, 2)).isInstanceOf(StaleStateException.class);
+        assertThatThrownBy(() -> commit(NEXT, 0, 1)).isInstanceOf(StaleStateException.class);
         assertThatThrownBy(() -> store.cursors().advance(advance(Cursor.START, NEXT, 1, 1)))
-                .isInstanceOf(ForgottenException.class);
+                .isInstanceOf(StaleStateException.class);
         assertThat(harness.get("row")).isEmpty();
         assertThat(store.cursors().cursor(attachment, 0)).isEqualTo(Cursor.START);
     }
@@ -114,9 +114,9 @@ abstract class GateCommitContract<T> extends StoreFixture<T> {
         });
     }
 
-    private Advance advance(Cursor from, Cursor to, long passed, long version) {
+    private Checkpoint advance(Cursor from, Cursor to, long passed, long version) {
         long entity = record.entityNo();
-        return new Advance(
+        return new Checkpoint(
                 lease,
                 attachment,
                 0,

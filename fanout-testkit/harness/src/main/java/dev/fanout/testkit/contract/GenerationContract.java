@@ -8,23 +8,23 @@ import dev.fanout.Event;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.Rebuild.State;
 import dev.fanout.Status.Problem;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Earlier;
-import dev.fanout.spi.Cursors.Gate;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.History;
-import dev.fanout.spi.History.Beginning;
-import dev.fanout.spi.History.Order;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Layout.Rebuilding;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Parked.Wish;
-import dev.fanout.spi.internal.AcceptedLosses;
-import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.store.AcceptedLosses;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.Earlier;
+import dev.fanout.internal.store.Cursors.Gate;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.History.Beginning;
+import dev.fanout.internal.store.History.Order;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Layout.Rebuilding;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Parked.Action;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -111,7 +111,10 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
         Lease backfilling = take("child/search@1/0");
         store.cursors()
                 .advance(parking(
-                        backfilling, generation, 0, List.of(new Aside(entityNo(), 1, Aside.OF_HISTORY + 1, true))));
+                        backfilling,
+                        generation,
+                        0,
+                        List.of(new ParkedRecord(entityNo(), 1, ParkedRecord.OF_HISTORY + 1, true))));
         complete(running(), backfilling, 0);
         complete(running(), take("child/search@1/1"), 1);
         Lease lease = take("rebuild/search");
@@ -119,7 +122,7 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
         assertThat(latest().cause().orElseThrow()).contains("has parked").endsWith("first failure: no");
         assertThat(problems()).containsExactly("switch_blocked search");
 
-        store.parked().request(generation, Optional.empty(), Wish.DISCARD);
+        store.parked().request(generation, Optional.empty(), Action.DISCARD);
         assertThat(history.proceed(lease, running(), State.FILLING)).isFalse();
         assertThat(latest().cause().orElseThrow()).contains("has discarded");
 
@@ -190,9 +193,9 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
     @Test
     void an_accepted_late_start_is_hidden_until_the_child_is_attached_again() {
         Problem late = ProblemKind.LATE_START.problem("search", "cause", "remedy");
-        store.distances().report(late, HOUR);
+        store.lag().report(late, HOUR);
         accept(ProblemKind.LATE_START);
-        store.distances().report(late, HOUR);
+        store.lag().report(late, HOUR);
         assertThat(problems()).isEmpty();
 
         attachments.detach("search");
@@ -209,7 +212,7 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
         losses.accept(kind, "assets");
         assertThat(losses.acceptsUnrouted(stream, "asset")).isFalse();
 
-        store.distances().report(kind.problem("assets", "lacks the entity type 'asset'", "Resolve it."), HOUR);
+        store.lag().report(kind.problem("assets", "lacks the entity type 'asset'", "Resolve it."), HOUR);
         losses.accept(kind, "assets");
         assertThat(losses.acceptsUnrouted(stream, "asset")).isTrue();
         assertThat(losses.acceptsUnrouted(stream, "order")).isFalse();
@@ -226,11 +229,11 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
     }
 
     private boolean showsNeedForRebuild() {
-        return store.distances().read().places().stream().anyMatch(place -> place.needsRebuild());
+        return store.lag().read().places().stream().anyMatch(place -> place.needsRebuild());
     }
 
     private List<String> problems() {
-        return store.distances().read().problems().stream()
+        return store.lag().read().problems().stream()
                 .map(problem -> problem.kind() + " " + problem.subject())
                 .toList();
     }
@@ -250,14 +253,17 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
     private void park(Lease lease, Attachment attachment, List<LogRecord> last) {
         store.cursors()
                 .advance(parking(
-                        lease, attachment, 3, last.stream().map(Aside::of).toList()));
+                        lease,
+                        attachment,
+                        3,
+                        last.stream().map(ParkedRecord::of).toList()));
     }
 
-    private Advance parking(Lease lease, Attachment attachment, long to, List<Aside> last) {
+    private Checkpoint parking(Lease lease, Attachment attachment, long to, List<ParkedRecord> last) {
         Cursor from = store.cursors().cursor(attachment, 0);
-        Aside first = last.get(0);
+        ParkedRecord first = last.get(0);
         int parked = to == 0 ? 0 : last.size();
-        return new Advance(
+        return new Checkpoint(
                 lease,
                 attachment,
                 0,
@@ -279,9 +285,9 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
         return child;
     }
 
-    private Advance ahead(Lease lease, Attachment attachment, long version) {
+    private Checkpoint ahead(Lease lease, Attachment attachment, long version) {
         Cursor from = store.cursors().cursor(attachment, 0);
-        return new Advance(
+        return new Checkpoint(
                 lease,
                 attachment,
                 0,
@@ -334,7 +340,7 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
     @Test
     void earlier_gates_behind_the_cursor_are_kept_while_the_child_needs_a_rebuild() throws Exception {
         publishThree();
-        Advance passed = ahead(take("child/search/0"), stored("search").attachment(), 3);
+        Checkpoint passed = ahead(take("child/search/0"), stored("search").attachment(), 3);
         store.cursors().advance(passed);
         store.cursors().advance(checkpoint(passed.lease(), passed.attachment(), 3, Counts.NONE));
         history.begin(IN_PLACE);
@@ -355,10 +361,11 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
         Lease lease = take("child/search/0");
         List<LogRecord> records = read(assets(0));
         store.cursors()
-                .advance(parking(lease, child, 0, List.of(new Aside(entityNo(), 1, Aside.OF_HISTORY + 1, true))));
+                .advance(parking(
+                        lease, child, 0, List.of(new ParkedRecord(entityNo(), 1, ParkedRecord.OF_HISTORY + 1, true))));
         store.cursors()
-                .advance(
-                        parking(lease, child, 3, records.stream().map(Aside::of).toList()));
+                .advance(parking(
+                        lease, child, 3, records.stream().map(ParkedRecord::of).toList()));
         assertThat(parked(child)).extracting(Event::replayed).containsExactly(true, false, false);
     }
 
@@ -400,16 +407,18 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
         publishThree();
         Attachment child = stored("search").attachment();
         Lease lease = take("child/search/0");
-        List<Aside> ofLog = read(assets(0)).stream().map(Aside::of).toList();
+        List<ParkedRecord> ofLog =
+                read(assets(0)).stream().map(ParkedRecord::of).toList();
         store.cursors()
-                .advance(parking(lease, child, 0, List.of(new Aside(entityNo(), 1, Aside.OF_HISTORY + 1, true))));
+                .advance(parking(
+                        lease, child, 0, List.of(new ParkedRecord(entityNo(), 1, ParkedRecord.OF_HISTORY + 1, true))));
         assertThat(parkedOfHistory()).isOne();
         store.cursors().advance(parking(lease, child, 3, ofLog));
         assertThat(parkedOfHistory()).isZero();
     }
 
     private long parkedOfHistory() {
-        return store.distances().read().places().stream()
+        return store.lag().read().places().stream()
                 .mapToLong(place -> place.ofHistory().parked())
                 .sum();
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.contract;
 
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Store;
 import java.util.Optional;
 
 /**

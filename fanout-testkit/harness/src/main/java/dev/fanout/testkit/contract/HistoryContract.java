@@ -3,9 +3,9 @@ package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.fanout.spi.History;
-import dev.fanout.spi.History.Numbered;
-import dev.fanout.spi.History.Page;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.History.Numbered;
+import dev.fanout.internal.store.History.Page;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;

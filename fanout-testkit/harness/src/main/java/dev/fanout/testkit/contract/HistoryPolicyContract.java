@@ -7,19 +7,19 @@ import static org.junit.jupiter.api.Assumptions.abort;
 
 import dev.fanout.HistoryPolicy;
 import dev.fanout.Rebuild.Form;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.History.Order;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.internal.HistoryPolicies;
-import dev.fanout.spi.internal.HistoryPolicies.Batch;
-import dev.fanout.spi.internal.HistoryPolicies.Gap;
-import dev.fanout.spi.internal.HistoryPolicies.Routes;
-import dev.fanout.spi.internal.HistoryPolicies.Rule;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.History.Order;
+import dev.fanout.internal.store.HistoryPolicies;
+import dev.fanout.internal.store.HistoryPolicies.Batch;
+import dev.fanout.internal.store.HistoryPolicies.Gap;
+import dev.fanout.internal.store.HistoryPolicies.Routes;
+import dev.fanout.internal.store.HistoryPolicies.Rule;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.LogRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -118,12 +118,12 @@ abstract class HistoryPolicyContract<T> extends QueueFixture<T> {
         assertThat(policies.compacted()).isEmpty();
         passAndExpire();
         prune(latest);
-        assertThat(store.distances().read().historyFrom()).isEmpty();
+        assertThat(store.lag().read().historyFrom()).isEmpty();
 
         policies.setPolicy(stream, HistoryPolicy.all());
 
         assertThat(policies.compacted()).containsOnlyKeys(stream);
-        assertThat(store.distances().read().historyFrom())
+        assertThat(store.lag().read().historyFrom())
                 .contains(policies.compacted().get(stream));
     }
 
@@ -160,7 +160,7 @@ abstract class HistoryPolicyContract<T> extends QueueFixture<T> {
         store.attachments().detach(QUEUE);
         Cursor end = Cursor.START.next(9, new Counts(1, 0, 0, 8, 0, 0, 0));
         store.cursors()
-                .advance(new Advance(
+                .advance(new Checkpoint(
                         take("child/search/0"),
                         child("search"),
                         0,

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.InstanceSpec;
 import dev.fanout.Settings;
-import dev.fanout.spi.Claims.Holding;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.InstanceProbes;
-import dev.fanout.spi.internal.InstanceProbes.Contents;
-import dev.fanout.spi.internal.SharedPolls;
+import dev.fanout.internal.store.Claims.Holding;
+import dev.fanout.internal.store.InstanceProbes;
+import dev.fanout.internal.store.InstanceProbes.Contents;
+import dev.fanout.internal.store.SharedPolls;
+import dev.fanout.internal.store.Store;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

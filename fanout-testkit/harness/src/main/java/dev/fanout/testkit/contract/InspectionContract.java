@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.Inspector.TableSize;
-import dev.fanout.spi.internal.NodeVersions;
-import dev.fanout.spi.internal.TableSizes;
+import dev.fanout.internal.store.NodeVersions;
+import dev.fanout.internal.store.TableSizes;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Set;

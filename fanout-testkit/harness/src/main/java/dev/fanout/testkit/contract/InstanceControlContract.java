@@ -6,16 +6,16 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.InstanceSpec;
 import dev.fanout.Queue.InstanceStatus;
-import dev.fanout.spi.Claims.Holding;
-import dev.fanout.spi.Claims.Line;
-import dev.fanout.spi.internal.InstanceControls;
-import dev.fanout.spi.internal.InstanceControls.Selection;
-import dev.fanout.spi.internal.InstanceProbes;
-import dev.fanout.spi.internal.InstanceProbes.Contents;
-import dev.fanout.spi.internal.InstanceProbes.Target;
-import dev.fanout.spi.internal.ItemRetries;
-import dev.fanout.spi.internal.SelectiveClaims;
-import dev.fanout.spi.internal.SelectiveClaims.ClaimKind;
+import dev.fanout.internal.store.Claims.Holding;
+import dev.fanout.internal.store.Claims.InstanceQueue;
+import dev.fanout.internal.store.InstanceControls;
+import dev.fanout.internal.store.InstanceControls.Selection;
+import dev.fanout.internal.store.InstanceProbes;
+import dev.fanout.internal.store.InstanceProbes.Contents;
+import dev.fanout.internal.store.InstanceProbes.Target;
+import dev.fanout.internal.store.ItemRetries;
+import dev.fanout.internal.store.SelectiveClaims;
+import dev.fanout.internal.store.SelectiveClaims.ClaimKind;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -117,8 +117,8 @@ abstract class InstanceControlContract<T> extends QueueFixture<T> {
         withItems("also empty", 0);
         withItems("last", 1);
 
-        assertThat(claims.lines(QUEUE, 0, 10)).extracting(Line::id).containsExactly("new", "due", "last");
-        assertThat(claims.lines(QUEUE, first, 1)).extracting(Line::id).containsExactly("due");
+        assertThat(claims.lines(QUEUE, 0, 10)).extracting(InstanceQueue::id).containsExactly("new", "due", "last");
+        assertThat(claims.lines(QUEUE, first, 1)).extracting(InstanceQueue::id).containsExactly("due");
     }
 
     @Test

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Appended;
 import dev.fanout.Entity;
-import dev.fanout.spi.Appends.EntityAppend;
-import dev.fanout.spi.Appends.Result;
-import dev.fanout.spi.Appends.Route;
+import dev.fanout.internal.store.Appends.EntityAppend;
+import dev.fanout.internal.store.Appends.Result;
+import dev.fanout.internal.store.Appends.Route;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

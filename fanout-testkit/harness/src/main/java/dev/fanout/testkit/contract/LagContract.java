@@ -7,18 +7,18 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Status;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.Distances.Failed;
-import dev.fanout.spi.Distances.Hosts;
-import dev.fanout.spi.Distances.Lane;
-import dev.fanout.spi.Distances.OfHistory;
-import dev.fanout.spi.Distances.Place;
-import dev.fanout.spi.History;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.internal.FailureFacts;
-import dev.fanout.spi.internal.FailureFacts.FailedEvent;
-import dev.fanout.spi.internal.FailureFacts.Failure;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.FailureFacts;
+import dev.fanout.internal.store.FailureFacts.FailedEvent;
+import dev.fanout.internal.store.FailureFacts.Failure;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.Lag.Failed;
+import dev.fanout.internal.store.Lag.Hosts;
+import dev.fanout.internal.store.Lag.Lane;
+import dev.fanout.internal.store.Lag.OfHistory;
+import dev.fanout.internal.store.Lag.Place;
+import dev.fanout.internal.store.Lease;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -27,7 +27,7 @@ import java.util.Set;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-/** Tests the backlog figures reported by {@code Distances}. */
+/** Tests the backlog figures reported by {@code Lag}. */
 abstract class LagContract<T> extends RebuildFixture<T> {
 
     private static final OfHistory WHOLE = new OfHistory(0, 0, 0);
@@ -38,7 +38,7 @@ abstract class LagContract<T> extends RebuildFixture<T> {
         assertThat(lane.waiting()).isZero();
         assertThat(lane.age()).isZero();
         assertThat(lane.silence()).isEmpty();
-        assertThat(store.distances().read().places())
+        assertThat(store.lag().read().places())
                 .hasSize(4)
                 .allSatisfy(place -> assertThat(place.head() + place.due()).isZero())
                 .allSatisfy(place -> assertThat(place.age()).isZero());
@@ -46,7 +46,7 @@ abstract class LagContract<T> extends RebuildFixture<T> {
 
     @Test
     void a_reading_counts_the_nodes_that_can_run_each_child_that_is_not_paused() {
-        assumeFalse(store.distances().read().hosts().isEmpty(), "the store does not report hosts");
+        assumeFalse(store.lag().read().hosts().isEmpty(), "the store does not report hosts");
         long node = store.leases().join("host", Duration.ofMinutes(7), Set.of("search"));
         Hosts before = hosts("search");
         store.leases().beat(node);
@@ -58,11 +58,11 @@ abstract class LagContract<T> extends RebuildFixture<T> {
         assertThat(hosts("search").nodes()).isEqualTo(before.nodes() - 1);
 
         store.attachments().pause("search", true);
-        assertThat(store.distances().read().hosts()).extracting(Hosts::child).containsExactly("table");
+        assertThat(store.lag().read().hosts()).extracting(Hosts::child).containsExactly("table");
     }
 
     private Hosts hosts(String child) {
-        return store.distances().read().hosts().stream()
+        return store.lag().read().hosts().stream()
                 .filter(hosts -> hosts.child().equals(child))
                 .findFirst()
                 .orElseThrow();
@@ -96,11 +96,11 @@ abstract class LagContract<T> extends RebuildFixture<T> {
     @Test
     void pruned_history_is_reported() throws Exception {
         publishThree();
-        assertThat(store.distances().read().historyFrom()).isEmpty();
+        assertThat(store.lag().read().historyFrom()).isEmpty();
         Instant later = store.retention().now().plus(Duration.ofHours(1));
         removeUnread(take("retention"), assets(0), 0, later, 10);
         assertThat(store.history().prune(later, 0, 10).events()).isEqualTo(2);
-        assertThat(store.distances().read().historyFrom())
+        assertThat(store.lag().read().historyFrom())
                 .isPresent()
                 .isEqualTo(store.history().pruned().values().stream().findFirst());
     }
@@ -137,16 +137,16 @@ abstract class LagContract<T> extends RebuildFixture<T> {
         placed(new PollBuilder(lease).expectingNoRows());
         store.leases().beat(lease.node());
 
-        assertThat(anotherNode().distances().read().lanes().get(0).silence()).isPresent();
+        assertThat(anotherNode().lag().read().lanes().get(0).silence()).isPresent();
     }
 
     @Test
     void the_last_failure_is_visible_to_all_nodes() throws Exception {
         int search = child("search").no();
-        store.distances().failed(List.of(new Failed(search, 0, "down"), new Failed(search, 1, "slow\0")));
-        store.distances().failed(List.of(new Failed(search, 0, "still down")));
+        store.lag().failed(List.of(new Failed(search, 0, "down"), new Failed(search, 1, "slow\0")));
+        store.lag().failed(List.of(new Failed(search, 0, "still down")));
 
-        assertThat(anotherNode().distances().read().places())
+        assertThat(anotherNode().lag().read().places())
                 .filteredOn(place -> place.child().equals("search"))
                 .extracting(place -> place.failure().map(Status.Failure::cause).orElseThrow())
                 .containsExactly("still down", "slow\uFFFD");
@@ -168,7 +168,7 @@ abstract class LagContract<T> extends RebuildFixture<T> {
         assertThat(place("search", 0).failure().map(Status.Failure::cause)).contains("bug");
 
         // An earlier release stores only the text.
-        store.distances().failed(List.of(bug.failed()));
+        store.lag().failed(List.of(bug.failed()));
         assertThat(facts.read(child("search"))).containsExactly(down);
 
         FailedEvent later = new FailedEvent(due.entity(), "changed", 3, Duration.ofHours(1), false);
@@ -186,11 +186,11 @@ abstract class LagContract<T> extends RebuildFixture<T> {
     @Test
     void a_failure_of_an_ended_attachment_is_not_reported_for_the_next() {
         int before = child("search").no();
-        store.distances().failed(List.of(new Failed(before, 0, "down")));
+        store.lag().failed(List.of(new Failed(before, 0, "down")));
         attachments.detach("search");
-        assertThat(store.distances().read().places()).extracting(Place::child).containsOnly("table");
+        assertThat(store.lag().read().places()).extracting(Place::child).containsOnly("table");
         attachments.attach(child("search", "assets", true));
-        store.distances().failed(List.of(new Failed(before, 0, "down")));
+        store.lag().failed(List.of(new Failed(before, 0, "down")));
 
         assertThat(place("search", 0).failure()).isEmpty();
     }
@@ -224,11 +224,11 @@ abstract class LagContract<T> extends RebuildFixture<T> {
     }
 
     private Lane lane() {
-        return store.distances().read().lanes().get(0);
+        return store.lag().read().lanes().get(0);
     }
 
     private Place place(String child, int partition) {
-        return store.distances().read().places().stream()
+        return store.lag().read().places().stream()
                 .filter(place -> place.child().equals(child) && place.partition() == partition)
                 .findFirst()
                 .orElseThrow();

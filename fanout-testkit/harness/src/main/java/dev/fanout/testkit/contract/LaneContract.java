@@ -6,17 +6,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Event;
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
-import dev.fanout.spi.Appends.Route;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Forward;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Outbox.Placed;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.Appends.Route;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.Forward;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Outbox.Placed;
+import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -42,13 +42,13 @@ abstract class LaneContract<T> extends StoreFixture<T> {
         layout = store.open(new Declaration(
                 List.of(ASSETS, AUDIT, onAnotherLane), List.of(SEARCH, TABLE), new TextCodec(), Settings.defaults()));
         bulk = new StreamPartition(layout.stream("bulk").orElseThrow().no(), 0);
-        store.wakes().listen(listener);
+        store.notifications().listen(listener);
         listener.until("connected");
     }
 
     @AfterEach
     void stop() {
-        store.wakes().stop();
+        store.notifications().stop();
     }
 
     @Test
@@ -116,7 +116,7 @@ abstract class LaneContract<T> extends StoreFixture<T> {
     void an_awake_relay_suppresses_notifications_for_its_own_lane_only() throws Exception {
         Awaitility.await("the lane is held")
                 .atMost(Duration.ofSeconds(30))
-                .until(() -> store.wakes().hold(BULK));
+                .until(() -> store.notifications().hold(BULK));
         appended(AppendBuilder.to("a").event(route(assets(0)), onBulk()));
         // checked first, because simultaneous notifications may be coalesced
         assertThat(listener.until("appended " + PollBuilder.LANE)).isEmpty();
@@ -135,7 +135,7 @@ abstract class LaneContract<T> extends StoreFixture<T> {
         Forward forward =
                 new Forward(record.position(), record.entityNo(), record.event().version(), onBulk());
         store.cursors()
-                .advance(new Advance(
+                .advance(new Checkpoint(
                         take("child/search/0"),
                         child("search"),
                         0,

@@ -4,11 +4,11 @@ package dev.fanout.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Leases;
-import dev.fanout.spi.Leases.Held;
-import dev.fanout.spi.Leases.Node;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Leases.Held;
+import dev.fanout.internal.store.Leases.Node;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

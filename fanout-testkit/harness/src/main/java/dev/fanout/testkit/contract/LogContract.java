@@ -4,9 +4,9 @@ package dev.fanout.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Event;
-import dev.fanout.spi.Appends.NewEvent;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.Appends.NewEvent;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.StreamPartition;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;

@@ -4,11 +4,11 @@ package dev.fanout.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.internal.LogHeads;
-import dev.fanout.spi.internal.LogHeads.Head;
-import dev.fanout.spi.internal.LogHeads.Snapshot;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.LogHeads;
+import dev.fanout.internal.store.LogHeads.Head;
+import dev.fanout.internal.store.LogHeads.Snapshot;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

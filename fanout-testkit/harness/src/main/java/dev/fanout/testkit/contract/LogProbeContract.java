@@ -4,9 +4,9 @@ package dev.fanout.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.internal.LogProbes;
+import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.LogProbes;
+import dev.fanout.internal.store.LogRecord;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;

@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.InstanceSpec;
 import dev.fanout.InstanceSpec.Policy;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Claims.Holding;
-import dev.fanout.spi.Claims.Line;
-import dev.fanout.spi.internal.InstanceControls;
-import dev.fanout.spi.internal.InstanceProbes;
-import dev.fanout.spi.internal.InstanceProbes.NextClaim;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Claims.Holding;
+import dev.fanout.internal.store.Claims.InstanceQueue;
+import dev.fanout.internal.store.InstanceControls;
+import dev.fanout.internal.store.InstanceProbes;
+import dev.fanout.internal.store.InstanceProbes.NextClaim;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -22,7 +22,7 @@ abstract class NextClaimContract<T> extends QueueFixture<T> {
 
     @Test
     void one_call_acknowledges_claims_beside_the_items_in_flight_and_reads_the_events() {
-        Line line = instance(3);
+        InstanceQueue line = instance(3);
         List<Claim> first = claims.claimPlain(List.of(line.no()), 2, MINUTE);
 
         NextClaim next = next(first.subList(0, 1), line, 10);
@@ -42,7 +42,7 @@ abstract class NextClaimContract<T> extends QueueFixture<T> {
 
     @Test
     void the_limit_in_flight_counts_the_claims_of_every_kind() {
-        Line line = instance(2);
+        InstanceQueue line = instance(2);
         assertThat(names(claim(line.no(), 1))).containsExactly("a1");
         assertThat(names(next(NONE, line, 10).claims())).containsExactly("b1");
 
@@ -53,7 +53,7 @@ abstract class NextClaimContract<T> extends QueueFixture<T> {
 
     @Test
     void only_the_claim_of_the_last_item_drains_the_instance() {
-        Line line = instance(10);
+        InstanceQueue line = instance(10);
         NextClaim most = next(NONE, line, 8);
         NextClaim last = next(most.claims(), line, 1);
         NextClaim empty = next(last.claims(), line, 1);
@@ -66,7 +66,7 @@ abstract class NextClaimContract<T> extends QueueFixture<T> {
 
     @Test
     void an_entity_in_flight_refuses_the_claim_and_so_does_the_item_that_a_single_claim_then_skips() {
-        Line line = instance(10);
+        InstanceQueue line = instance(10);
         List<Claim> first = next(NONE, line, 3).claims();
 
         assertRefused(next(first.subList(1, 3), line, 1));
@@ -78,7 +78,7 @@ abstract class NextClaimContract<T> extends QueueFixture<T> {
 
     @Test
     void a_held_item_refuses_the_claim_and_a_dead_one_does_not() {
-        Line line = instance(10);
+        InstanceQueue line = instance(10);
         List<Claim> first = next(NONE, line, 2).claims();
         claims.hold(first.subList(0, 1), FAILED);
 
@@ -89,7 +89,7 @@ abstract class NextClaimContract<T> extends QueueFixture<T> {
 
     @Test
     void each_item_keeps_its_own_lease_and_an_expired_one_refuses_the_claim() {
-        Line line = instance(10);
+        InstanceQueue line = instance(10);
         List<Claim> first = next(NONE, line, 1).claims();
         List<Claim> expired = probes().claimNext(NONE, QUEUE, line, 1, AT_ONCE).claims();
 
@@ -102,7 +102,7 @@ abstract class NextClaimContract<T> extends QueueFixture<T> {
 
     @Test
     void a_renewed_item_is_left_to_the_ordinary_acknowledgement() {
-        Line line = instance(10);
+        InstanceQueue line = instance(10);
         List<Claim> renewed = next(NONE, line, 1).claims();
         claims.hold(renewed, new Holding(true, MINUTE, false, 0, null));
 
@@ -113,10 +113,10 @@ abstract class NextClaimContract<T> extends QueueFixture<T> {
     @Test
     void an_instance_that_is_unordered_paused_removed_or_named_otherwise_refuses_the_claim() {
         long lifo = registerAndEnqueue(InstanceSpec.of("lifo").policy(Policy.LIFO));
-        assertRefused(next(NONE, new Line(lifo, TENANT, "lifo"), 1));
-        Line line = instance(10);
-        assertRefused(next(NONE, new Line(line.no(), TENANT, "lifo"), 1));
-        assertRefused(next(NONE, new Line(line.no(), "other", line.id()), 1));
+        assertRefused(next(NONE, new InstanceQueue(lifo, TENANT, "lifo"), 1));
+        InstanceQueue line = instance(10);
+        assertRefused(next(NONE, new InstanceQueue(line.no(), TENANT, "lifo"), 1));
+        assertRefused(next(NONE, new InstanceQueue(line.no(), "other", line.id()), 1));
         assertRefused(probes().claimNext(NONE, "other", line, 1, MINUTE));
 
         InstanceControls controls = store.extension(InstanceControls.class).orElseThrow();
@@ -134,7 +134,7 @@ abstract class NextClaimContract<T> extends QueueFixture<T> {
         placed(new PollBuilder(relay));
         long no = registerAndEnqueue(InstanceSpec.of("worker").inFlight(10));
 
-        NextClaim next = next(NONE, new Line(no, TENANT, "worker"), 10);
+        NextClaim next = next(NONE, new InstanceQueue(no, TENANT, "worker"), 10);
 
         assertThat(next.claims()).hasSize(10);
         assertThat(next.events()).hasSize(9);
@@ -144,11 +144,11 @@ abstract class NextClaimContract<T> extends QueueFixture<T> {
         assertThat(next).isEqualTo(new NextClaim(NONE, List.of(), NONE, 0, false));
     }
 
-    private Line instance(int inFlight) {
-        return new Line(registerAndEnqueue(InstanceSpec.of("worker").inFlight(inFlight)), TENANT, "worker");
+    private InstanceQueue instance(int inFlight) {
+        return new InstanceQueue(registerAndEnqueue(InstanceSpec.of("worker").inFlight(inFlight)), TENANT, "worker");
     }
 
-    private NextClaim next(List<Claim> done, Line line, int most) {
+    private NextClaim next(List<Claim> done, InstanceQueue line, int most) {
         return probes().claimNext(done, QUEUE, line, most, MINUTE);
     }
 

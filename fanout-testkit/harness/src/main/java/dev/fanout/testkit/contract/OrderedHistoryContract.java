@@ -6,18 +6,18 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.EntityRef;
 import dev.fanout.StreamSpec.Partitioner;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.History.Numbered;
-import dev.fanout.spi.History.Place;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Rebuilding;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.internal.OrderedHistory;
-import dev.fanout.spi.internal.OrderedHistory.Events;
-import dev.fanout.spi.internal.OrderedHistory.Keys;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.History.Numbered;
+import dev.fanout.internal.store.History.Place;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Rebuilding;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.OrderedHistory;
+import dev.fanout.internal.store.OrderedHistory.Events;
+import dev.fanout.internal.store.OrderedHistory.Keys;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -111,7 +111,7 @@ abstract class OrderedHistoryContract<T> extends RebuildFixture<T> {
     private void applyAnEvent() {
         Cursor from = storedCursor(running(), 1);
         store.cursors()
-                .advance(new Advance(
+                .advance(new Checkpoint(
                         takeFree("child/search/1"),
                         store.leases().survey().layout().attachment("search").orElseThrow(),
                         1,

@@ -3,10 +3,10 @@ package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Outbox.Placed;
-import dev.fanout.spi.Outbox.Publication;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Outbox.Placed;
+import dev.fanout.internal.store.Outbox.Publication;
+import dev.fanout.internal.store.StreamPartition;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -6,22 +6,22 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.Children.ParkedCause;
 import dev.fanout.ParkedEntity;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Blocked;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Freed;
-import dev.fanout.spi.Cursors.Gate;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Parked.Position;
-import dev.fanout.spi.Parked.Request;
-import dev.fanout.spi.Parked.Wish;
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Cursors.Blocked;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.Freed;
+import dev.fanout.internal.store.Cursors.Gate;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Parked.Position;
+import dev.fanout.internal.store.Parked.Request;
+import dev.fanout.internal.store.StaleStateException;
+import dev.fanout.internal.store.Store;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -124,7 +124,7 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
 
     @Test
     void an_event_is_kept_even_if_its_record_is_no_longer_in_the_log() {
-        Aside gone = new Aside(a, 2, 1_000, false);
+        ParkedRecord gone = new ParkedRecord(a, 2, 1_000, false);
         checkpoint(Map.of(), new Parking(List.of(blocked(a, 2)), List.of(gone), List.of()));
         LogRecord kept = events(a, 10, 1_000).get(0);
         assertThat(kept.event()).isEqualTo(records.get(2).event());
@@ -207,8 +207,8 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     void a_request_for_one_entity_carries_the_highest_parked_version() {
         parkAll();
         assertThat(requests()).isEmpty();
-        assertThat(request("a", Wish.REQUEUE)).isEqualTo(1);
-        assertThat(requests()).containsExactly(new Request(a, AppendBuilder.asset("a"), Wish.REQUEUE, 3, 1));
+        assertThat(request("a", Action.REQUEUE)).isEqualTo(1);
+        assertThat(requests()).containsExactly(new Request(a, AppendBuilder.asset("a"), Action.REQUEUE, 3, 1));
         assertThat(store.parked().requests(child("search"), 1, 10)).isEmpty();
         assertThat(store.parked().requests(child("table"), 0, 10)).isEmpty();
     }
@@ -216,7 +216,7 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     @Test
     void a_request_for_all_entities_is_reported_for_each() {
         parkAll();
-        long requested = store.parked().request(child("search"), Optional.empty(), Wish.DISCARD);
+        long requested = store.parked().request(child("search"), Optional.empty(), Action.DISCARD);
         assertThat(requested).isEqualTo(2);
         assertThat(requests()).extracting(Request::entityNo).containsExactlyInAnyOrder(a, b);
         assertThat(store.parked().requests(child("search"), 0, 1)).hasSize(1);
@@ -225,21 +225,21 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     @Test
     void the_oldest_request_comes_first_and_a_later_one_replaces_an_earlier() {
         parkAll();
-        request("b", Wish.REQUEUE);
-        request("a", Wish.REQUEUE);
+        request("b", Action.REQUEUE);
+        request("a", Action.REQUEUE);
         assertThat(requests()).extracting(Request::entityNo).containsExactly(b, a);
-        request("b", Wish.DISCARD);
+        request("b", Action.DISCARD);
         assertThat(requests())
                 .containsExactly(
-                        new Request(a, AppendBuilder.asset("a"), Wish.REQUEUE, 3, 1),
-                        new Request(b, AppendBuilder.asset("b"), Wish.DISCARD, 1, 2));
+                        new Request(a, AppendBuilder.asset("a"), Action.REQUEUE, 3, 1),
+                        new Request(b, AppendBuilder.asset("b"), Action.DISCARD, 1, 2));
     }
 
     @Test
     void a_request_for_an_entity_that_is_not_parked_does_nothing() {
-        assertThat(request("a", Wish.REQUEUE)).isZero();
-        assertThat(request("unknown", Wish.REQUEUE)).isZero();
-        assertThat(store.parked().request(child("search"), Optional.empty(), Wish.REQUEUE))
+        assertThat(request("a", Action.REQUEUE)).isZero();
+        assertThat(request("unknown", Action.REQUEUE)).isZero();
+        assertThat(store.parked().request(child("search"), Optional.empty(), Action.REQUEUE))
                 .isZero();
         assertThat(requests()).isEmpty();
     }
@@ -247,8 +247,8 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     @Test
     void another_attempt_or_freeing_completes_a_request() {
         parkAll();
-        request("a", Wish.REQUEUE);
-        request("b", Wish.REQUEUE);
+        request("a", Action.REQUEUE);
+        request("b", Action.REQUEUE);
         checkpoint(Map.of(), new Parking(List.of(StoreRecords.blocked(a, 1, "no", 1, 1)), List.of(), List.of()));
         assertThat(requests()).extracting(Request::entityNo).containsExactly(b);
         checkpoint(Map.of(b, 1L), freeing(new Freed(b, 1, true)));
@@ -258,17 +258,17 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     @Test
     void a_request_made_during_an_earlier_one_survives_its_completion() {
         parkAll();
-        request("a", Wish.REQUEUE);
+        request("a", Action.REQUEUE);
         Request first = requests().get(0);
-        request("a", Wish.DISCARD);
+        request("a", Action.DISCARD);
         checkpoint(
                 Map.of(),
                 new Parking(List.of(StoreRecords.blocked(a, 1, "no", 1, first.asks())), List.of(), List.of()));
-        assertThat(requests()).containsExactly(new Request(a, AppendBuilder.asset("a"), Wish.DISCARD, 3, 2));
+        assertThat(requests()).containsExactly(new Request(a, AppendBuilder.asset("a"), Action.DISCARD, 3, 2));
         checkpoint(Map.of(), new Parking(List.of(StoreRecords.blocked(a, 1, "no", 1, 2)), List.of(), List.of()));
         assertThat(requests()).isEmpty();
-        request("a", Wish.REQUEUE);
-        assertThat(requests()).containsExactly(new Request(a, AppendBuilder.asset("a"), Wish.REQUEUE, 3, 3));
+        request("a", Action.REQUEUE);
+        assertThat(requests()).containsExactly(new Request(a, AppendBuilder.asset("a"), Action.REQUEUE, 3, 3));
     }
 
     @Test
@@ -277,11 +277,11 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
         Store<T> other = anotherNode();
         RecordingListener here = listening(store);
         RecordingListener there = listening(other);
-        request("a", Wish.REQUEUE);
+        request("a", Action.REQUEUE);
         here.until("asked");
         there.until("asked");
-        store.wakes().stop();
-        other.wakes().stop();
+        store.notifications().stop();
+        other.notifications().stop();
     }
 
     /** The library stores exception messages, which may contain characters such as NUL that the database rejects. */
@@ -306,7 +306,7 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
 
     @Test
     void a_stale_lease_parks_nothing() {
-        Advance stale = advance(Map.of(), new Parking(List.of(blocked(a, 1)), List.of(parkedEvent(0)), List.of()));
+        Checkpoint stale = advance(Map.of(), new Parking(List.of(blocked(a, 1)), List.of(parkedEvent(0)), List.of()));
         takeOver(lease);
         assertThatThrownBy(() -> store.cursors().advance(stale)).isInstanceOf(FencedException.class);
         assertNothingParked();
@@ -315,8 +315,9 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     @Test
     void a_checkpoint_not_based_on_the_head_parks_and_frees_nothing() {
         at = new Cursor(7, 7, Counts.NONE);
-        Advance elsewhere = advance(Map.of(), new Parking(List.of(blocked(a, 1)), List.of(parkedEvent(0)), List.of()));
-        assertThatThrownBy(() -> store.cursors().advance(elsewhere)).isInstanceOf(ForgottenException.class);
+        Checkpoint elsewhere =
+                advance(Map.of(), new Parking(List.of(blocked(a, 1)), List.of(parkedEvent(0)), List.of()));
+        assertThatThrownBy(() -> store.cursors().advance(elsewhere)).isInstanceOf(StaleStateException.class);
         assertNothingParked();
     }
 
@@ -357,7 +358,7 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     @Test
     void the_attempts_of_a_parked_entity_are_those_that_the_list_shows() {
         parkAll();
-        Request request = new Request(a, AppendBuilder.asset("a"), Wish.REQUEUE, 0, 1);
+        Request request = new Request(a, AppendBuilder.asset("a"), Action.REQUEUE, 0, 1);
         assertThat(store.parked().attempts(child("search"), request))
                 .isEqualTo(Map.of(listed(0).version(), listed(0).attempts()));
         assertThat(store.parked().attempts(child("table"), request)).isEmpty();
@@ -403,13 +404,13 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
         assertThat(page(Optional.of(key), Position.START, 10))
                 .extracting(Map.Entry::getValue)
                 .containsExactly(listed(1));
-        assertThat(store.parked().requestByCause(child("search"), "0", Wish.DISCARD))
+        assertThat(store.parked().requestByCause(child("search"), "0", Action.DISCARD))
                 .isZero();
-        assertThat(store.parked().requestByCause(child("table"), key, Wish.DISCARD))
+        assertThat(store.parked().requestByCause(child("table"), key, Action.DISCARD))
                 .isZero();
-        assertThat(store.parked().requestByCause(child("search"), key, Wish.DISCARD))
+        assertThat(store.parked().requestByCause(child("search"), key, Action.DISCARD))
                 .isEqualTo(1);
-        assertThat(requests()).containsExactly(new Request(b, AppendBuilder.asset("b"), Wish.DISCARD, 1, 1));
+        assertThat(requests()).containsExactly(new Request(b, AppendBuilder.asset("b"), Action.DISCARD, 1, 1));
     }
 
     private List<Map.Entry<Position, ParkedEntity>> page(Optional<String> cause, Position after, int limit) {
@@ -442,9 +443,9 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
         return StoreRecords.blocked(entity, version, "no", 3, 0);
     }
 
-    private Aside parkedEvent(int position) {
+    private ParkedRecord parkedEvent(int position) {
         LogRecord record = records.get(position);
-        return Aside.of(record);
+        return ParkedRecord.of(record);
     }
 
     private static Parking freeing(Freed freed) {
@@ -452,17 +453,17 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     }
 
     private void checkpoint(Map<Long, Long> gates, Parking parking) {
-        Advance checkpoint = advance(gates, parking);
+        Checkpoint checkpoint = advance(gates, parking);
         store.cursors().advance(checkpoint);
         at = checkpoint.to();
     }
 
-    private Advance advance(Map<Long, Long> gates, Parking parking) {
+    private Checkpoint advance(Map<Long, Long> gates, Parking parking) {
         Cursor to = at.next(at.position() + 1, new Counts(0, 0, 0, 0, 1, 0, 0));
-        return new Advance(lease, child("search"), 0, at, to, gates, Map.of(), parking, List.of(), Optional.empty());
+        return new Checkpoint(lease, child("search"), 0, at, to, gates, Map.of(), parking, List.of(), Optional.empty());
     }
 
-    private long request(String id, Wish action) {
+    private long request(String id, Action action) {
         return store.parked().request(child("search"), Optional.of(AppendBuilder.asset(id)), action);
     }
 
@@ -485,7 +486,7 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
 
     private static RecordingListener listening(Store<?> node) throws InterruptedException {
         RecordingListener listener = new RecordingListener();
-        node.wakes().listen(listener);
+        node.notifications().listen(listener);
         listener.until("connected");
         return listener;
     }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.contract;
 
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Outbox.Request;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Outbox.Request;
+import dev.fanout.internal.store.StreamPartition;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

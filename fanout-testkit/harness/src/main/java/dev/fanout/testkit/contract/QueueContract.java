@@ -11,26 +11,26 @@ import dev.fanout.InstanceSpec.Policy;
 import dev.fanout.Queue.Instance;
 import dev.fanout.Queue.State;
 import dev.fanout.RecordsRemovedException;
-import dev.fanout.spi.Attachments.Deletion;
-import dev.fanout.spi.Claims;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Claims.Holding;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Blocked;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Queues;
-import dev.fanout.spi.Queues.Behind;
-import dev.fanout.spi.Queues.Enqueued;
-import dev.fanout.spi.Queues.Item;
-import dev.fanout.spi.Queues.Registration;
-import dev.fanout.spi.Queues.Subscription;
+import dev.fanout.internal.store.Attachments.Deletion;
+import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Claims.Holding;
+import dev.fanout.internal.store.Cursors.Blocked;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Queues;
+import dev.fanout.internal.store.Queues.Behind;
+import dev.fanout.internal.store.Queues.Enqueued;
+import dev.fanout.internal.store.Queues.Item;
+import dev.fanout.internal.store.Queues.Registration;
+import dev.fanout.internal.store.Queues.Subscription;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -198,7 +198,7 @@ abstract class QueueContract<T> extends StoreFixture<T> {
     void a_stale_owner_enqueues_nothing_and_a_removed_instance_gets_nothing() {
         register(InstanceSpec.of("a"));
         long a = stored("a").no();
-        Advance stale = checkpoint(1, items(a, 0));
+        Checkpoint stale = checkpoint(1, items(a, 0));
         lease = takeOver(lease);
         assertThatThrownBy(() -> store.cursors().advance(stale)).isInstanceOf(FencedException.class);
         assertThat(queues.depths(List.of(a), 10)).isEqualTo(Map.of(a, 0));
@@ -313,7 +313,8 @@ abstract class QueueContract<T> extends StoreFixture<T> {
     @Test
     void pruning_keeps_delivery_records_of_events_that_a_reattached_queue_has_parked() {
         Enqueued all = deliveredAndAttachedAnew(0, 1, 2);
-        List<Aside> parkedEvent = read(assets(0)).stream().map(Aside::of).toList();
+        List<ParkedRecord> parkedEvent =
+                read(assets(0)).stream().map(ParkedRecord::of).toList();
         Blocked first = StoreRecords.blocked(parkedEvent.get(0).entityNo(), 1, "the filter fails", 1, 0);
         store.cursors().advance(checkpoint(4, new Parking(List.of(first), parkedEvent, List.of())));
         removeAllButTheLast();
@@ -379,13 +380,13 @@ abstract class QueueContract<T> extends StoreFixture<T> {
         return new Enqueued(items, List.of(), Set.of());
     }
 
-    private Advance checkpoint(long records, Enqueued enqueued) {
+    private Checkpoint checkpoint(long records, Enqueued enqueued) {
         return checkpoint(records, Parking.NONE).enqueueing(enqueued);
     }
 
-    private Advance checkpoint(long records, Parking parking) {
+    private Checkpoint checkpoint(long records, Parking parking) {
         Cursor from = store.cursors().cursor(queue, 0);
-        return new Advance(
+        return new Checkpoint(
                 lease,
                 queue,
                 0,

@@ -3,19 +3,19 @@ package dev.fanout.testkit.contract;
 
 import dev.fanout.EntityRef;
 import dev.fanout.InstanceSpec;
-import dev.fanout.spi.Claims;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Claims.Holding;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Queues.Enqueued;
-import dev.fanout.spi.Queues.Item;
-import dev.fanout.spi.Queues.Registration;
+import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Claims.Holding;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Queues.Enqueued;
+import dev.fanout.internal.store.Queues.Item;
+import dev.fanout.internal.store.Queues.Registration;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -84,7 +84,7 @@ abstract class QueueFixture<T> extends StoreFixture<T> {
     final void enqueue(Enqueued enqueued) {
         Cursor from = store.cursors().cursor(queue, 0);
         store.cursors()
-                .advance(new Advance(
+                .advance(new Checkpoint(
                                 lease,
                                 queue,
                                 0,

@@ -8,20 +8,20 @@ import dev.fanout.Rebuild.Form;
 import dev.fanout.Rebuild.State;
 import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.Distances;
-import dev.fanout.spi.Distances.Failed;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.History.Ahead;
-import dev.fanout.spi.History.Numbered;
-import dev.fanout.spi.History.Order;
-import dev.fanout.spi.History.Place;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Layout.Rebuilding;
-import dev.fanout.spi.Lease;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.History.Ahead;
+import dev.fanout.internal.store.History.Numbered;
+import dev.fanout.internal.store.History.Order;
+import dev.fanout.internal.store.History.Place;
+import dev.fanout.internal.store.Lag;
+import dev.fanout.internal.store.Lag.Failed;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Layout.Rebuilding;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.StaleStateException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +37,7 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
         Attachment before = stored("search").attachment();
         Lease owned = take("child/search/0");
         store.cursors().advance(checkpoint(owned, before, 2, Counts.NONE));
-        store.distances().failed(List.of(new Failed(before.no(), 0, "why it is rebuilt")));
+        store.lag().failed(List.of(new Failed(before.no(), 0, "why it is rebuilt")));
 
         assertThat(history.begin(IN_PLACE)).isTrue();
 
@@ -201,7 +201,7 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
         Cursor left = storedCursor(rebuild, 0);
         Cursor lost = left.next(left.position(), Counts.NONE);
         assertThatThrownBy(() -> history.move(lease, rebuild, 0, lost, new Place(1, 7, 3, 10, 9, true)))
-                .isInstanceOf(ForgottenException.class);
+                .isInstanceOf(StaleStateException.class);
         assertThat(history.place(rebuild, 0)).isEqualTo(Place.START);
     }
 
@@ -372,9 +372,9 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
     }
 
     private List<Optional<Status.Drill>> drills(String child) {
-        return store.distances().read().places().stream()
+        return store.lag().read().places().stream()
                 .filter(place -> place.child().equals(child))
-                .map(Distances.Place::drill)
+                .map(Lag.Place::drill)
                 .toList();
     }
 

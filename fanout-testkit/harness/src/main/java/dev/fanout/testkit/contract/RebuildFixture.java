@@ -3,12 +3,12 @@ package dev.fanout.testkit.contract;
 
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.Form;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.History;
-import dev.fanout.spi.History.Order;
-import dev.fanout.spi.History.Place;
-import dev.fanout.spi.Layout.Rebuilding;
-import dev.fanout.spi.Lease;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.History.Order;
+import dev.fanout.internal.store.History.Place;
+import dev.fanout.internal.store.Layout.Rebuilding;
+import dev.fanout.internal.store.Lease;
 import java.time.Duration;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;

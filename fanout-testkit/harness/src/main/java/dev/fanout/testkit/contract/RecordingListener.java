@@ -3,7 +3,7 @@ package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.fanout.spi.Wakes;
+import dev.fanout.internal.store.Notifications;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -11,7 +11,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /** Records the notifications that it receives. */
-final class RecordingListener implements Wakes.Hearer {
+final class RecordingListener implements Notifications.Listener {
 
     private final BlockingQueue<String> received = new LinkedBlockingQueue<>();
 
@@ -36,12 +36,12 @@ final class RecordingListener implements Wakes.Hearer {
     }
 
     @Override
-    public void called(Wakes.Awaited awaited) {
+    public void called(Notifications.Awaited awaited) {
         received.add("called " + awaited);
     }
 
     @Override
-    public void answered(Wakes.Awaited awaited) {
+    public void answered(Notifications.Awaited awaited) {
         received.add("answered " + awaited);
     }
 

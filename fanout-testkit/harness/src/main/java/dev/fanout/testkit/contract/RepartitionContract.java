@@ -11,28 +11,28 @@ import dev.fanout.Queue.State;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
-import dev.fanout.spi.Blocks;
-import dev.fanout.spi.Blocks.Block;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Blocked;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.History.Order;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Layout.PartitionSet;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Outbox.Placed;
-import dev.fanout.spi.Parked.Wish;
-import dev.fanout.spi.Queues.Behind;
-import dev.fanout.spi.Queues.Enqueued;
-import dev.fanout.spi.Queues.Registration;
-import dev.fanout.spi.Repartitioning;
+import dev.fanout.internal.store.Blocks;
+import dev.fanout.internal.store.Blocks.Block;
+import dev.fanout.internal.store.Cursors.Blocked;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.History.Order;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Layout.PartitionSet;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Outbox.Placed;
+import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Queues.Behind;
+import dev.fanout.internal.store.Queues.Enqueued;
+import dev.fanout.internal.store.Queues.Registration;
+import dev.fanout.internal.store.Repartitioning;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -212,7 +212,7 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
 
         assertThat(repartitioning.pass(child("search"), 0)).isTrue();
 
-        store.parked().request(child("search"), Optional.empty(), Wish.REQUEUE);
+        store.parked().request(child("search"), Optional.empty(), Action.REQUEUE);
         assertThat(store.parked().requests(child("search"), 0, 9)).isEmpty();
         assertThat(store.parked().requests(child("search"), partitionOf("c"), 9))
                 .hasSize(1);
@@ -225,7 +225,7 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
     void a_pending_requeue_holds_the_child_at_its_barrier() {
         parkLastRecord();
         repartitioning.repartition("assets", 8);
-        store.parked().request(child("search"), Optional.empty(), Wish.REQUEUE);
+        store.parked().request(child("search"), Optional.empty(), Action.REQUEUE);
 
         assertThat(repartitioning.pass(child("search"), 0)).isFalse();
     }
@@ -236,7 +236,7 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
         Attachment search = child("search");
         Lease former = take("child/search/0");
         Lease owner = take("child/search/0");
-        store.parked().request(search, Optional.empty(), Wish.REQUEUE);
+        store.parked().request(search, Optional.empty(), Action.REQUEUE);
         assertThat(repartitioning.handOverParked(owner, search, 0, 0, Set.of())).isFalse();
         repartitioning.repartition("assets", 8);
 
@@ -392,7 +392,7 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
                 take("child/search/0"),
                 child("search"),
                 RECORDS,
-                new Parking(List.of(blocked), List.of(Aside.of(last)), List.of()));
+                new Parking(List.of(blocked), List.of(ParkedRecord.of(last)), List.of()));
         return last;
     }
 
@@ -401,7 +401,7 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
         long parked = parking.parked().size();
         Counts counts = new Counts(0, 0, 0, position - from.position() - parked, parked, 0, 0);
         store.cursors()
-                .advance(new Advance(
+                .advance(new Checkpoint(
                         owner,
                         attachment,
                         0,

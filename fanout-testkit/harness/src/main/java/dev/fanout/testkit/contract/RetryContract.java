@@ -5,40 +5,40 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import dev.fanout.InstanceSpec;
-import dev.fanout.spi.Blocks;
-import dev.fanout.spi.Blocks.Block;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Claims.Holding;
-import dev.fanout.spi.Claims.Line;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Blocked;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Parked;
-import dev.fanout.spi.Parked.Position;
-import dev.fanout.spi.Parked.Wish;
-import dev.fanout.spi.Queues.Enqueued;
-import dev.fanout.spi.Queues.Item;
-import dev.fanout.spi.internal.AttemptLimit;
-import dev.fanout.spi.internal.BoundedUnparking;
-import dev.fanout.spi.internal.EventAttempts;
-import dev.fanout.spi.internal.InstanceControls;
-import dev.fanout.spi.internal.ItemRetries;
-import dev.fanout.spi.internal.ItemRetries.Failing;
-import dev.fanout.spi.internal.ItemRetries.Requeued;
-import dev.fanout.spi.internal.ItemRetries.Stalled;
-import dev.fanout.spi.internal.ParkedSelections;
-import dev.fanout.spi.internal.ParkedSelections.Selected;
-import dev.fanout.spi.internal.ScheduledRetries;
-import dev.fanout.spi.internal.ScheduledRetries.InstanceEntity;
-import dev.fanout.spi.internal.ScheduledRetries.Waiting;
-import dev.fanout.spi.internal.SelectiveClaims;
-import dev.fanout.spi.internal.SelectiveClaims.ClaimKind;
-import dev.fanout.spi.internal.SelectiveClaims.Claimed;
-import dev.fanout.spi.internal.SelectiveClaims.Retry;
+import dev.fanout.internal.store.AttemptLimit;
+import dev.fanout.internal.store.Blocks;
+import dev.fanout.internal.store.Blocks.Block;
+import dev.fanout.internal.store.BoundedUnparking;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Claims.Holding;
+import dev.fanout.internal.store.Claims.InstanceQueue;
+import dev.fanout.internal.store.Cursors.Blocked;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.EventAttempts;
+import dev.fanout.internal.store.InstanceControls;
+import dev.fanout.internal.store.ItemRetries;
+import dev.fanout.internal.store.ItemRetries.Failing;
+import dev.fanout.internal.store.ItemRetries.Requeued;
+import dev.fanout.internal.store.ItemRetries.Stalled;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Parked;
+import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Parked.Position;
+import dev.fanout.internal.store.ParkedSelections;
+import dev.fanout.internal.store.ParkedSelections.Selected;
+import dev.fanout.internal.store.Queues.Enqueued;
+import dev.fanout.internal.store.Queues.Item;
+import dev.fanout.internal.store.ScheduledRetries;
+import dev.fanout.internal.store.ScheduledRetries.InstanceEntity;
+import dev.fanout.internal.store.ScheduledRetries.Waiting;
+import dev.fanout.internal.store.SelectiveClaims;
+import dev.fanout.internal.store.SelectiveClaims.ClaimKind;
+import dev.fanout.internal.store.SelectiveClaims.Claimed;
+import dev.fanout.internal.store.SelectiveClaims.Retry;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -104,14 +104,14 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         attempts.endAttempts(queue, 0, records("a").get(0).entityNo(), limit);
         assertThat(requests()).isEmpty();
 
-        store.parked().request(queue, Optional.of(AppendBuilder.asset("b")), Wish.DISCARD);
+        store.parked().request(queue, Optional.of(AppendBuilder.asset("b")), Action.DISCARD);
         park("a", 1, 0, true);
         attempts.endAttempts(queue, 0, null, limit);
         assertThat(attempts("a")).contains(new EventAttempts.Count(1, 2, "broken", true));
         assertThat(attempts("b")).contains(new EventAttempts.Count(1, 1, "broken", true));
         assertThat(store.parked().requests(queue, 0, 9))
                 .extracting(Parked.Request::wish)
-                .containsExactlyInAnyOrder(Wish.DISCARD, Wish.REQUEUE);
+                .containsExactlyInAnyOrder(Action.DISCARD, Action.REQUEUE);
         assertThat(require(ScheduledRetries.class).waiting(9, HOUR)).containsExactly(new Waiting(queue.no(), 2, 0));
 
         park("a", 1, 1, false);
@@ -128,7 +128,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         park("a", 1, 0, true, true);
         park("b", 1, 0, true, true);
         assertThat(retries.retryParked(queue, ALWAYS, 9)).isEqualTo(2);
-        store.parked().request(queue, Optional.of(AppendBuilder.asset("b")), Wish.REQUEUE);
+        store.parked().request(queue, Optional.of(AppendBuilder.asset("b")), Action.REQUEUE);
 
         require(EventAttempts.class).endAttempts(queue, 0, null, new AttemptLimit(1, false));
 
@@ -157,7 +157,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
     void a_schedule_skips_rejected_entities_and_pending_requests() {
         park("a", 1, 0, false);
         park("b", 1, 0, true);
-        store.parked().request(queue, Optional.of(AppendBuilder.asset("b")), Wish.DISCARD);
+        store.parked().request(queue, Optional.of(AppendBuilder.asset("b")), Action.DISCARD);
 
         assertThat(require(ScheduledRetries.class).retryParked(queue, ALWAYS, 9))
                 .isZero();
@@ -405,7 +405,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         List<Claim> again = claim(instance, 2);
         assertThat(items.failing(QUEUE))
                 .extracting(Failing::instance, Failing::items, Failing::cause)
-                .containsExactly(tuple(new Line(instance, TENANT, ID), 2L, "down"));
+                .containsExactly(tuple(new InstanceQueue(instance, TENANT, ID), 2L, "down"));
         assertThat(items.failing(QUEUE).get(0).age()).isBetween(Duration.ZERO, HOUR);
         assertThat(items.failing("other")).isEmpty();
 
@@ -509,9 +509,11 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         ParkedSelections selections = require(ParkedSelections.class);
         long entity = records("a").get(0).entityNo();
         List<Runnable> requeues = List.of(
-                () -> store.parked().request(queue, Optional.empty(), Wish.REQUEUE),
+                () -> store.parked().request(queue, Optional.empty(), Action.REQUEUE),
                 () -> selections.requestSelected(
-                        queue, selections.select(queue, null, null, selections.now(), selections.now()), Wish.REQUEUE));
+                        queue,
+                        selections.select(queue, null, null, selections.now(), selections.now()),
+                        Action.REQUEUE));
         int requests = 0;
         park("a", 1, requests, true, true);
         for (Runnable requeue : requeues) {
@@ -554,7 +556,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         enqueue(failure);
         assertThat(retries.takeDueInstanceEntities(QUEUE, ONCE, 9)).isEmpty();
 
-        store.queues().blocks().unpark(QUEUE, TENANT, ID, Optional.empty(), Wish.REQUEUE);
+        store.queues().blocks().unpark(QUEUE, TENANT, ID, Optional.empty(), Action.REQUEUE);
         enqueue(failure);
         assertThat(retries.takeDueInstanceEntities(QUEUE, ONCE, 9)).hasSize(1);
     }
@@ -622,9 +624,9 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
         Selected earlier = new Selected(all.entityNo(), Instant.EPOCH, 3, 3, now);
         Selected part = new Selected(all.entityNo(), all.parkedAt(), 2, 2, now);
-        assertThat(selections.requestSelected(queue, List.of(earlier), Wish.DISCARD))
+        assertThat(selections.requestSelected(queue, List.of(earlier), Action.DISCARD))
                 .isZero();
-        assertThat(selections.requestSelected(queue, List.of(part), Wish.DISCARD))
+        assertThat(selections.requestSelected(queue, List.of(part), Action.DISCARD))
                 .isOne();
         assertThat(requests()).containsExactly("DISCARD a 2");
     }
@@ -647,12 +649,12 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         List<LogRecord> records = records(id);
         Blocked blocked =
                 new Blocked(records.get(0).entityNo(), version, "broken", 1, answered, retryable, automatic, null);
-        Parking parking =
-                new Parking(List.of(blocked), records.stream().map(Aside::of).toList(), List.of());
+        Parking parking = new Parking(
+                List.of(blocked), records.stream().map(ParkedRecord::of).toList(), List.of());
         Cursor from = store.cursors().cursor(queue, 0);
         Cursor to = from.next(from.position(), Counts.NONE);
         store.cursors()
-                .advance(new Advance(
+                .advance(new Checkpoint(
                         lease, queue, 0, from, to, Map.of(), Map.of(), parking, List.of(), Optional.empty()));
     }
 
@@ -667,7 +669,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
     private List<String> requests() {
         return store.parked().requests(queue, 0, 9).stream()
                 .map(request -> request.wish() + " " + request.entity().id()
-                        + (request.wish() == Wish.DISCARD ? " " + request.upTo() : ""))
+                        + (request.wish() == Action.DISCARD ? " " + request.upTo() : ""))
                 .toList();
     }
 }

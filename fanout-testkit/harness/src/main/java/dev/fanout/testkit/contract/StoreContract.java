@@ -5,7 +5,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Contract tests for the interfaces in {@code dev.fanout.spi}, which every store must pass. Extend this class,
+ * Contract tests for the interfaces in {@code dev.fanout.internal.store}, which every store must pass. Extend this class,
  * implement {@link #harness()} and run it with JUnit.
  *
  * @param <T> the transaction handle of the store

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.contract;
 
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Declaration;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Declaration;
 import java.time.Duration;
 
 /** Creates the store's records with the values that most tests need. */

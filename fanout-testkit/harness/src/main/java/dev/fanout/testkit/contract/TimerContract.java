@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Status;
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.internal.Timers;
+import dev.fanout.internal.store.Appends;
+import dev.fanout.internal.store.Timers;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -143,7 +143,7 @@ abstract class TimerContract<T> extends StoreFixture<T> {
         commit(tx -> List.of("a", "a", "b").forEach(child -> timers().reportSkipped(tx, child)));
         assertThat(problems()).containsExactly("timer_skipped", "timer_skipped");
 
-        store.distances().resolve("timer_skipped", "a");
+        store.lag().resolve("timer_skipped", "a");
         assertThat(problems()).hasSize(1);
     }
 
@@ -185,8 +185,6 @@ abstract class TimerContract<T> extends StoreFixture<T> {
     }
 
     private List<String> problems() {
-        return store.distances().read().problems().stream()
-                .map(Status.Problem::kind)
-                .toList();
+        return store.lag().read().problems().stream().map(Status.Problem::kind).toList();
     }
 }

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Settings;
 import dev.fanout.WakeMode;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Leases;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.Wakes.Awaited;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Notifications.Awaited;
+import dev.fanout.internal.store.Store;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests {@code Wakes}. To show that a notification was not sent, another node releases a lease as a marker.
+ * Tests {@code Notifications}. To show that a notification was not sent, another node releases a lease as a marker.
  * Notifications arrive in commit order, so all earlier ones arrive before the marker.
  */
 abstract class WakeContract<T> extends StoreFixture<T> {
@@ -36,13 +36,13 @@ abstract class WakeContract<T> extends StoreFixture<T> {
         Leases leases = other.leases();
         fence = leases.take("child/fence/0", 0, leases.join("fence", Duration.ofSeconds(10), Set.of()))
                 .orElseThrow();
-        store.wakes().listen(listener);
+        store.notifications().listen(listener);
         listener.until("connected");
     }
 
     @AfterEach
     void stop() {
-        store.wakes().stop();
+        store.notifications().stop();
     }
 
     @Test
@@ -104,7 +104,7 @@ abstract class WakeContract<T> extends StoreFixture<T> {
         T silent = harness.begin();
         append(silent, AppendBuilder.to("a").event(route(assets(0))));
         long id = harness.id(silent);
-        OptionalLong horizon = store.wakes().letGo(PollBuilder.LANE);
+        OptionalLong horizon = store.notifications().letGo(PollBuilder.LANE);
         assertThat(horizon.orElseThrow()).isGreaterThan(id);
         appended(AppendBuilder.to("b").event(route(assets(0))));
         assertThat(received()).containsExactly(APPENDED);
@@ -118,7 +118,7 @@ abstract class WakeContract<T> extends StoreFixture<T> {
         hold();
         T silent = harness.begin();
         append(silent, AppendBuilder.to("a").event(route(assets(0))));
-        long horizon = store.wakes().letGo(PollBuilder.LANE).orElseThrow();
+        long horizon = store.notifications().letGo(PollBuilder.LANE).orElseThrow();
         assertThat(publish(poll).running()).isLessThan(horizon);
         harness.commit(silent);
         assertThat(placed(poll)).hasSize(1);
@@ -127,16 +127,16 @@ abstract class WakeContract<T> extends StoreFixture<T> {
 
     @Test
     void releasing_a_lane_that_is_not_held_returns_no_horizon() throws Exception {
-        assertThat(store.wakes().letGo(PollBuilder.LANE)).isEmpty();
+        assertThat(store.notifications().letGo(PollBuilder.LANE)).isEmpty();
         hold();
-        assertThat(store.wakes().letGo(PollBuilder.LANE)).isPresent();
-        assertThat(store.wakes().letGo(PollBuilder.LANE)).isEmpty();
+        assertThat(store.notifications().letGo(PollBuilder.LANE)).isPresent();
+        assertThat(store.notifications().letGo(PollBuilder.LANE)).isEmpty();
     }
 
     @Test
     void a_lane_can_be_held_again() throws Exception {
         hold();
-        store.wakes().letGo(PollBuilder.LANE);
+        store.notifications().letGo(PollBuilder.LANE);
         hold();
         appended(AppendBuilder.to("a").event(route(assets(0))));
         assertThat(received()).isEmpty();
@@ -146,12 +146,12 @@ abstract class WakeContract<T> extends StoreFixture<T> {
     void a_node_that_stops_releases_its_lanes() throws Exception {
         RecordingListener later = new RecordingListener();
         hold();
-        store.wakes().stop();
-        other.wakes().listen(later);
+        store.notifications().stop();
+        other.notifications().listen(later);
         later.until("connected");
         appended(AppendBuilder.to("a").event(route(assets(0))));
         later.until(APPENDED);
-        other.wakes().stop();
+        other.notifications().stop();
     }
 
     @Test
@@ -175,9 +175,9 @@ abstract class WakeContract<T> extends StoreFixture<T> {
     @Test
     void waits_and_their_responses_are_broadcast_to_all_nodes() throws Exception {
         Awaited awaited = new Awaited("search-2.b:c", 3, Long.MIN_VALUE + 7, Long.MAX_VALUE);
-        other.wakes().call(awaited);
+        other.notifications().call(awaited);
         assertThat(listener.until("called " + awaited)).isEmpty();
-        store.wakes().answer(awaited);
+        store.notifications().answer(awaited);
         assertThat(listener.until("answered " + awaited)).isEmpty();
     }
 
@@ -212,7 +212,7 @@ abstract class WakeContract<T> extends StoreFixture<T> {
     private void hold() {
         Awaitility.await("the lane is held")
                 .atMost(Duration.ofSeconds(30))
-                .until(() -> store.wakes().hold(PollBuilder.LANE));
+                .until(() -> store.notifications().hold(PollBuilder.LANE));
     }
 
     /** Returns the notifications of all commits so far. */

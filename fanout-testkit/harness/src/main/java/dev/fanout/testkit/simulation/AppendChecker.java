@@ -7,7 +7,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import dev.fanout.Payload;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.spi.Appends;
+import dev.fanout.internal.store.Appends;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.WouldBlockException;
 import java.time.Duration;

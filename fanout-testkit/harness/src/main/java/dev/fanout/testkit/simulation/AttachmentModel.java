@@ -2,13 +2,13 @@
 package dev.fanout.testkit.simulation;
 
 import dev.fanout.EntityRef;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Repartitioning;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Repartitioning;
 import dev.fanout.testkit.simulation.PartitionLog.Entry;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -158,13 +158,13 @@ final class AttachmentModel {
     /** Moves the parked events of an entity to another partition. */
     void move(EntityModel entityModel, int partition) {
         long counted = entityModel.parked.values().stream()
-                .filter(position -> position < Aside.OF_HISTORY)
+                .filter(position -> position < ParkedRecord.OF_HISTORY)
                 .count();
         partition(entityModel.partition).parkedElsewhere += counted;
         partition(partition).parkedElsewhere -= counted;
         entityModel.partition = partition;
         entityModel.parked.replaceAll(
-                (version, position) -> position < Aside.OF_HISTORY ? version - Repartitioning.MOVED : position);
+                (version, position) -> position < ParkedRecord.OF_HISTORY ? version - Repartitioning.MOVED : position);
     }
 
     Map<Integer, PartitionModel> partitions() {
@@ -340,7 +340,7 @@ final class AttachmentModel {
     }
 
     /** Returns the increase in the counts at a checkpoint. */
-    static Counts addedCounts(Advance step) {
+    static Counts addedCounts(Checkpoint step) {
         return step.to().counts().minus(step.from().counts());
     }
 

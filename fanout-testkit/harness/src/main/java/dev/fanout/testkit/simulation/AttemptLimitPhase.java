@@ -15,7 +15,7 @@ import dev.fanout.Projection;
 import dev.fanout.Status;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.TransactionalProjection;
-import dev.fanout.spi.Cursors.Blocked;
+import dev.fanout.internal.store.Cursors.Blocked;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;

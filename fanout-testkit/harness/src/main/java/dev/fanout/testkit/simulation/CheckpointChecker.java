@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Blocked;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Freed;
+import dev.fanout.internal.store.Cursors.Blocked;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Freed;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
 import dev.fanout.testkit.simulation.AttachmentModel.EntityModel;
 import dev.fanout.testkit.simulation.AttachmentModel.PartitionModel;
 import dev.fanout.testkit.simulation.PartitionLog.Entry;
@@ -25,7 +25,7 @@ final class CheckpointChecker {
     }
 
     /** Checks and records a checkpoint. Its forwarded events are already recorded as acknowledged. */
-    void advanced(AttachmentModel attached, Advance checkpoint) {
+    void advanced(AttachmentModel attached, Checkpoint checkpoint) {
         PartitionModel partitionModel = attached.partition(checkpoint.partition());
         String label = attached + "/" + checkpoint.partition();
         if (attached.isEnded()
@@ -48,14 +48,14 @@ final class CheckpointChecker {
     }
 
     /** Checks and records a transaction that has stored only a gate. */
-    void gateCommitted(AttachmentModel attached, Advance commit) {
+    void gateCommitted(AttachmentModel attached, Checkpoint commit) {
         if (attached.isEnded()) {
             violations.violated(Invariant.EPOCH, attached + " raised a gate after the attachment ended");
         }
         checkGates(attached, commit, attached + "/" + commit.partition());
     }
 
-    private void checkGates(AttachmentModel attached, Advance checkpoint, String label) {
+    private void checkGates(AttachmentModel attached, Checkpoint checkpoint, String label) {
         checkpoint.gates().forEach((entity, version) -> {
             EntityModel entityModel = attached.entityModel(entity);
             if (version <= entityModel.gate) {
@@ -74,8 +74,8 @@ final class CheckpointChecker {
         });
     }
 
-    private void checkParking(AttachmentModel attached, Advance checkpoint, String label) {
-        for (Aside parkedEvent : checkpoint.parking().parked()) {
+    private void checkParking(AttachmentModel attached, Checkpoint checkpoint, String label) {
+        for (ParkedRecord parkedEvent : checkpoint.parking().parked()) {
             EntityModel entityModel = attached.entityModel(parkedEvent.entityNo());
             entityModel.partition = checkpoint.partition();
             if (!parkedEvent.replayed() && !entityModel.parked.containsKey(parkedEvent.version())) {
@@ -100,7 +100,7 @@ final class CheckpointChecker {
         }
     }
 
-    private void checkUnparked(AttachmentModel attached, Advance checkpoint, Freed freed, String label) {
+    private void checkUnparked(AttachmentModel attached, Checkpoint checkpoint, Freed freed, String label) {
         EntityModel entityModel = attached.entityModel(freed.entityNo());
         PartitionModel partitionModel = attached.partition(checkpoint.partition());
         NavigableMap<Long, Long> unparked = entityModel.parked.headMap(freed.version(), true);
@@ -120,7 +120,7 @@ final class CheckpointChecker {
     }
 
     /** Checks every record that the cursor passed. Returns how many were deleted while unsettled. */
-    private long checkPassedRecords(AttachmentModel attached, Advance checkpoint, PartitionModel partitionModel) {
+    private long checkPassedRecords(AttachmentModel attached, Checkpoint checkpoint, PartitionModel partitionModel) {
         if (checkpoint.to().position() > partitionModel.log.head()) {
             violations.violated(
                     Invariant.CURSOR, attached + " is at " + checkpoint.to() + ", beyond the head of its log");
@@ -141,7 +141,7 @@ final class CheckpointChecker {
         return missing;
     }
 
-    private void checkCounts(AttachmentModel attached, Advance checkpoint, String label, long missing) {
+    private void checkCounts(AttachmentModel attached, Checkpoint checkpoint, String label, long missing) {
         Counts now = checkpoint.to().counts();
         Counts added = AttachmentModel.addedCounts(checkpoint);
         PartitionModel partitionModel = attached.partition(checkpoint.partition());
@@ -172,7 +172,7 @@ final class CheckpointChecker {
         }
     }
 
-    private static long countRemoved(Advance checkpoint, PartitionModel partitionModel) {
+    private static long countRemoved(Checkpoint checkpoint, PartitionModel partitionModel) {
         long removed = 0;
         for (long at = checkpoint.from().position(); at < checkpoint.to().position(); at++) {
             removed += partitionModel.log.wasRemoved(at) ? 1 : 0;

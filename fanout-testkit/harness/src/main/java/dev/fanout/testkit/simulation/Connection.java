@@ -2,7 +2,7 @@
 package dev.fanout.testkit.simulation;
 
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.spi.Cursors;
+import dev.fanout.internal.store.Cursors;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Gate;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.Gate;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.simulation.AttachmentModel.CommittedEffect;
 import dev.fanout.testkit.simulation.AttachmentModel.EntityModel;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Leases;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.DeclaredDelays;
+import dev.fanout.internal.store.DeclaredDelays;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.simulation.AttachmentModel.PartitionModel;
 import dev.fanout.testkit.simulation.PartitionLog.Entry;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
-import dev.fanout.spi.Lease;
+import dev.fanout.internal.store.Lease;
 import dev.fanout.testkit.simulation.AttachmentModel.EntityModel;
 import dev.fanout.testkit.simulation.AttachmentModel.PartitionModel;
 import dev.fanout.testkit.simulation.PartitionLog.Entry;

@@ -2,8 +2,8 @@
 package dev.fanout.testkit.simulation;
 
 import dev.fanout.FanoutBuilder;
-import dev.fanout.spi.internal.engine.EngineAccess;
-import dev.fanout.spi.internal.engine.PeriodicWork;
+import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.PeriodicWork;
 import dev.fanout.testkit.internal.DocumentChangeRows;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -29,7 +29,8 @@ final class FaultInjector {
         actions.put(Fault.LOST_WAKES, this::dropNotifications);
         actions.put(
                 Fault.DISCONNECTIONS,
-                () -> cluster.randomNode().ifPresent(node -> node.wakes().disconnectFor(randomSeconds(3))));
+                () -> cluster.randomNode()
+                        .ifPresent(node -> node.notifications().disconnectFor(randomSeconds(3))));
         actions.put(Fault.OUTAGES, this::startOutage);
         actions.put(Fault.CRASHES, this::crash);
         actions.put(Fault.CLOCK_JUMPS, this::jumpClock);

@@ -8,7 +8,7 @@ import dev.fanout.FanoutBuilder;
 import dev.fanout.Queue;
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.util.ArrayList;
 import java.util.List;

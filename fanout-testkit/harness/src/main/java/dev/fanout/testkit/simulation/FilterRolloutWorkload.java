@@ -3,7 +3,7 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.Filter;
-import dev.fanout.spi.internal.FilterHistories;
+import dev.fanout.internal.store.FilterHistories;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.simulation.AttachmentModel.EntityModel;
 import dev.fanout.testkit.simulation.AttachmentModel.PartitionModel;

@@ -5,7 +5,7 @@ import static dev.fanout.testkit.simulation.FlowSetup.pick;
 
 import dev.fanout.EntityRef;
 import dev.fanout.StreamSpec.Partitioner;
-import dev.fanout.spi.Layout;
+import dev.fanout.internal.store.Layout;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -3,11 +3,11 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.EntityRef;
 import dev.fanout.HistoryPolicy;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Leases.Held;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.HistoryPolicies;
-import dev.fanout.spi.internal.HistoryPolicies.Rule;
+import dev.fanout.internal.store.HistoryPolicies;
+import dev.fanout.internal.store.HistoryPolicies.Rule;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Leases.Held;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.simulation.PartitionLog.Entry;
 import java.time.Duration;
 import java.time.Instant;

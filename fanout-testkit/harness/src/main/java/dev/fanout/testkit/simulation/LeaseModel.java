@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Leases.Held;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Leases.Held;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -5,8 +5,8 @@ import dev.fanout.ChildSpec;
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.engine.CallGrouping;
+import dev.fanout.internal.bridge.CallGrouping;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.util.List;
 

@@ -5,19 +5,19 @@ import dev.fanout.Appended;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Rebuild;
-import dev.fanout.spi.Attachments.State;
-import dev.fanout.spi.Attachments.Stored;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Forward;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Log;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.internal.GateCommits;
+import dev.fanout.internal.store.Attachments.State;
+import dev.fanout.internal.store.Attachments.Stored;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.Forward;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.GateCommits;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.simulation.AttachmentModel.CommittedEffect;
@@ -273,7 +273,7 @@ final class Model {
     }
 
     /** Records the effects that a transactional delivery committed with a checkpoint. */
-    void committed(Advance checkpoint, Collection<Entry> entries) {
+    void committed(Checkpoint checkpoint, Collection<Entry> entries) {
         AttachmentModel applier = attached.get(checkpoint.attachment().no());
         if (applier != null) {
             entries.forEach(entry -> recordEffect(applier, checkpoint, entry, OptionalInt.empty()));
@@ -282,7 +282,7 @@ final class Model {
         }
     }
 
-    private void recordEffect(AttachmentModel applier, Advance checkpoint, Entry entry, OptionalInt forwardedTo) {
+    private void recordEffect(AttachmentModel applier, Checkpoint checkpoint, Entry entry, OptionalInt forwardedTo) {
         if (applier.entityModel(entry.entityNo()).acknowledged.containsKey(entry.version())) {
             violations.violated(Invariant.EXACTLY_ONCE, applier + ": the effect of " + entry + " was committed twice");
         }
@@ -295,7 +295,7 @@ final class Model {
     }
 
     /** Checks and records a committed checkpoint. */
-    void advanced(Advance checkpoint, Store<?> store) {
+    void advanced(Checkpoint checkpoint, Store<?> store) {
         leaseModel.wrote(checkpoint.lease());
         AttachmentModel owner = attached.get(checkpoint.attachment().no());
         if (owner == null) {
@@ -311,7 +311,7 @@ final class Model {
             enqueued(owner, checkpoint);
         }
         // An entity that a filter has parked, from the log or from the history, may never have had a call.
-        for (Aside parked : checkpoint.parking().parked()) {
+        for (ParkedRecord parked : checkpoint.parking().parked()) {
             logModel.entity(parked.entityNo())
                     .ifPresent(entity -> owner.entityModel(parked.entityNo()).entity = entity);
         }
@@ -330,7 +330,7 @@ final class Model {
      * Records the events that a queue's gates passed, which the same checkpoint enqueued. Queue contents are checked at
      * the end of the run.
      */
-    private void enqueued(AttachmentModel owner, Advance checkpoint) {
+    private void enqueued(AttachmentModel owner, Checkpoint checkpoint) {
         PartitionModel partitionModel = owner.partition(checkpoint.partition());
         checkpoint.gates().forEach((entity, gate) -> {
             EntityModel entityModel = owner.entityModel(entity);
@@ -367,7 +367,7 @@ final class Model {
         }
     }
 
-    private void forwarded(AttachmentModel owner, Advance checkpoint) {
+    private void forwarded(AttachmentModel owner, Checkpoint checkpoint) {
         List<Forward> inOrder = checkpoint.forwarded().stream()
                 .sorted(Comparator.comparingLong(Forward::position))
                 .toList();
@@ -392,7 +392,7 @@ final class Model {
     }
 
     /** Records a rejected checkpoint, after which the worker reloads its state. */
-    void checkpointRejected(Advance checkpoint) {
+    void checkpointRejected(Checkpoint checkpoint) {
         AttachmentModel owner = attached.get(checkpoint.attachment().no());
         // the end of an attachment is no fault, and permits no repeat as new
         if (owner != null && !owner.isEnded()) {

@@ -7,7 +7,7 @@ import dev.fanout.FanoutBuilder;
 import dev.fanout.Filter;
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
@@ -24,7 +24,7 @@ final class Node {
     private final RecordingStore recordingStore;
     private final UnreliableStore engineStore;
     private final Connection connection;
-    private final UnreliableWakes wakes;
+    private final UnreliableNotifications wakes;
     private final List<Child> children;
     private final Fanout<MemoryTransaction> fanout;
     private boolean closing;
@@ -45,7 +45,7 @@ final class Node {
         }
         this.recordingStore = new RecordingStore(observed, context.model(), context::now);
         this.connection = new Connection(context, process);
-        this.wakes = new UnreliableWakes(context, process, raw);
+        this.wakes = new UnreliableNotifications(context, process, raw);
         this.engineStore = new UnreliableStore(recordingStore, connection, wakes, context.queueChecker());
         FanoutBuilder<MemoryTransaction> builder = Fanout.builder(engineStore)
                 .nodeName(name)
@@ -161,7 +161,7 @@ final class Node {
         return connection;
     }
 
-    UnreliableWakes wakes() {
+    UnreliableNotifications notifications() {
         return wakes;
     }
 

@@ -2,10 +2,10 @@
 package dev.fanout.testkit.simulation;
 
 import dev.fanout.EntityRef;
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Appends;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.internal.ForwardingStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.util.ArrayList;
@@ -44,16 +44,16 @@ final class ParkingObserver extends ForwardingStore<MemoryTransaction> {
             implements Cursors<MemoryTransaction> {
 
         @Override
-        public void advance(Advance advance) {
+        public void advance(Checkpoint advance) {
             cursors.advance(advance);
             report(advance);
         }
 
         @Override
         public boolean advance(String child, Delivery<MemoryTransaction> delivery) throws Exception {
-            List<Advance> written = new ArrayList<>();
+            List<Checkpoint> written = new ArrayList<>();
             boolean committed = cursors.advance(child, tx -> {
-                Advance advance = delivery.in(tx);
+                Checkpoint advance = delivery.in(tx);
                 if (advance != null) {
                     written.add(advance);
                 }
@@ -65,7 +65,7 @@ final class ParkingObserver extends ForwardingStore<MemoryTransaction> {
             return committed;
         }
 
-        private void report(Advance advance) {
+        private void report(Checkpoint advance) {
             if (!advance.parking().blocked().isEmpty()) {
                 onStored.accept(advance.parking().blocked());
             }

@@ -3,8 +3,8 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.EntityRef;
 import dev.fanout.InstanceSpec;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.StreamPartition;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -8,10 +8,10 @@ import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
 import dev.fanout.InstanceSpec.Policy;
 import dev.fanout.Queue.Depth;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Parked.Wish;
-import dev.fanout.spi.Queues.Registration;
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Queues.Registration;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.HashMap;
@@ -126,7 +126,7 @@ final class QueueWorkload {
                     .survey()
                     .layout()
                     .attachment(Child.QUEUE.name())
-                    .ifPresent(queue -> store.parked().request(queue, Optional.empty(), Wish.REQUEUE));
+                    .ifPresent(queue -> store.parked().request(queue, Optional.empty(), Action.REQUEUE));
             instances.values().forEach(this::requeue);
             context.advance(POLL_INTERVAL);
             context.throwIfViolated();
@@ -150,7 +150,7 @@ final class QueueWorkload {
     private void requeue(InstanceSpec instance) {
         store.queues()
                 .blocks()
-                .unpark(Child.QUEUE.name(), instance.tenant(), instance.id(), Optional.empty(), Wish.REQUEUE);
+                .unpark(Child.QUEUE.name(), instance.tenant(), instance.id(), Optional.empty(), Action.REQUEUE);
     }
 
     /** Counts each instance's missing events. A negative count indicates duplicates. */

@@ -8,7 +8,7 @@ import dev.fanout.Queue;
 import dev.fanout.Rate;
 import dev.fanout.RateLimits;
 import dev.fanout.RateLimits.Target;
-import dev.fanout.spi.internal.RateLimitRecords;
+import dev.fanout.internal.store.RateLimitRecords;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.ArrayList;

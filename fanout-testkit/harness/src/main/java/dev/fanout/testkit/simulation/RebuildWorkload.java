@@ -4,10 +4,10 @@ package dev.fanout.testkit.simulation;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
 import dev.fanout.Rebuilds.Option;
-import dev.fanout.spi.Attachments;
-import dev.fanout.spi.History;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.IncompleteRebuilds;
+import dev.fanout.internal.problem.IncompleteRebuilds;
+import dev.fanout.internal.store.Attachments;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.simulation.AttachmentModel.EntityModel;
 import dev.fanout.testkit.simulation.AttachmentModel.PartitionModel;
@@ -157,7 +157,7 @@ final class RebuildWorkload {
         boolean unchecked = context.occurrences(Fault.STALLS) > 0;
         return ((unchecked || mayBeIncomplete.contains(attached.child))
                         && store.history().pruned().containsKey(attached.partition(0).history.stream()))
-                || store.distances().read().problems().stream()
+                || store.lag().read().problems().stream()
                         .anyMatch(problem -> problem.kind().equals(IncompleteRebuilds.KIND)
                                 && problem.subject().equals(subject));
     }

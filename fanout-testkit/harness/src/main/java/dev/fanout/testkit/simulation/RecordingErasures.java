@@ -3,10 +3,10 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.Appended;
 import dev.fanout.EntityRef;
-import dev.fanout.spi.Appends.EntityAppend;
-import dev.fanout.spi.Appends.NewEvent;
-import dev.fanout.spi.Erasures;
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Appends.EntityAppend;
+import dev.fanout.internal.store.Appends.NewEvent;
+import dev.fanout.internal.store.Erasures;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.List;

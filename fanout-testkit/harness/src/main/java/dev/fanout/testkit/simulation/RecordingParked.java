@@ -4,11 +4,11 @@ package dev.fanout.testkit.simulation;
 import dev.fanout.Children.ParkedCause;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Parked;
-import dev.fanout.spi.Parked.Request;
-import dev.fanout.spi.Parked.Wish;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Parked;
+import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Parked.Request;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,10 +39,10 @@ final class RecordingParked implements Parked {
     }
 
     @Override
-    public long request(Layout.Attachment attachment, Optional<EntityRef> entity, Wish wish) {
+    public long request(Layout.Attachment attachment, Optional<EntityRef> entity, Action wish) {
         long affected = parked.request(attachment, entity, wish);
         AttachmentModel attached = model.attachment(attachment.no());
-        if (wish == Wish.DISCARD && attached != null) {
+        if (wish == Action.DISCARD && attached != null) {
             attached.allowDiscard(entity);
         }
         return affected;
@@ -81,7 +81,7 @@ final class RecordingParked implements Parked {
     }
 
     @Override
-    public long requestByCause(Layout.Attachment attachment, String cause, Wish action) {
+    public long requestByCause(Layout.Attachment attachment, String cause, Action action) {
         return parked.requestByCause(attachment, cause, action);
     }
 }

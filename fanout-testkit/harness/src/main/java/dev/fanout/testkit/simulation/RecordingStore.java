@@ -3,21 +3,21 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Attachments;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Leases;
-import dev.fanout.spi.Outbox;
-import dev.fanout.spi.Parked;
-import dev.fanout.spi.Repartitioning;
-import dev.fanout.spi.Retention;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.internal.DeclaredDelays;
+import dev.fanout.internal.store.Appends;
+import dev.fanout.internal.store.Attachments;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.DeclaredDelays;
+import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Outbox;
+import dev.fanout.internal.store.Parked;
+import dev.fanout.internal.store.Repartitioning;
+import dev.fanout.internal.store.Retention;
+import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.internal.ForwardingStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.simulation.PartitionLog.Entry;
@@ -267,7 +267,7 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
         }
 
         @Override
-        public void advance(Advance advance) {
+        public void advance(Checkpoint advance) {
             try {
                 cursors.advance(advance);
             } catch (FanoutException refused) {
@@ -306,7 +306,7 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
         @Nullable
         MemoryTransaction tx;
 
-        Cursors.@Nullable Advance step;
+        Cursors.@Nullable Checkpoint step;
     }
 
     private final class RecordingAttachments implements Attachments {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
-import dev.fanout.spi.Layout;
+import dev.fanout.internal.store.Layout;
 import java.time.Duration;
 import java.util.List;
 

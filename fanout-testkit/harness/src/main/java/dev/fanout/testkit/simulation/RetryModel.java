@@ -3,14 +3,14 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
-import dev.fanout.spi.Blocks;
-import dev.fanout.spi.Claims;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Parked;
-import dev.fanout.spi.Queues;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.ScheduledRetries;
+import dev.fanout.internal.store.Blocks;
+import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Parked;
+import dev.fanout.internal.store.Queues;
+import dev.fanout.internal.store.ScheduledRetries;
+import dev.fanout.internal.store.Store;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -148,7 +148,7 @@ final class RetryModel {
     private Runnable resetIfRequeued(Store<?> store, Attachment child) {
         List<Parked.Request> before = requests(store, child).toList();
         return () -> requests(store, child)
-                .filter(request -> request.wish() == Parked.Wish.REQUEUE && !before.contains(request))
+                .filter(request -> request.wish() == Parked.Action.REQUEUE && !before.contains(request))
                 .forEach(request -> retries.keySet()
                         .removeIf(key -> key.subList(0, 2).equals(List.of(child.no(), request.entity()))));
     }

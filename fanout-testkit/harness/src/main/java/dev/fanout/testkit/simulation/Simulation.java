@@ -3,8 +3,8 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.Status;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.Objects;

@@ -5,7 +5,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.FanoutException;
 import dev.fanout.testkit.memory.MemoryDatabase;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumMap;

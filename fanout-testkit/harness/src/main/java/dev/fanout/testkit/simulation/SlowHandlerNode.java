@@ -9,12 +9,12 @@ import dev.fanout.ConsumerSpec;
 import dev.fanout.Fanout;
 import dev.fanout.InstanceSpec;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Claims;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Leases;
-import dev.fanout.spi.internal.InstanceProbes;
-import dev.fanout.spi.internal.SelectiveClaims;
+import dev.fanout.internal.store.Appends;
+import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.InstanceProbes;
+import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.SelectiveClaims;
 import dev.fanout.testkit.internal.ForwardingStore;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -193,7 +193,7 @@ final class SlowHandlerNode {
 
         @SuppressWarnings("unchecked")
         private boolean deliver(String child, Cursors.Delivery<?> delivery) throws Exception {
-            Cursors.Advance[] written = new Cursors.Advance[1];
+            Cursors.Checkpoint[] written = new Cursors.Checkpoint[1];
             boolean committed = store.cursors()
                     .advance(child, tx -> written[0] = ((Cursors.Delivery<MemoryTransaction>) delivery).in(tx));
             if (committed) {

@@ -4,8 +4,8 @@ package dev.fanout.testkit.simulation;
 import dev.fanout.Appended;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.Timers;
+import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Timers;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -132,7 +132,7 @@ final class TimerModel {
     }
 
     private static boolean shows(Store<?> store, String kind) {
-        return store.distances().read().problems().stream()
+        return store.lag().read().problems().stream()
                 .anyMatch(problem -> problem.kind().equals(kind));
     }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
-import dev.fanout.spi.Blocks;
-import dev.fanout.spi.Cursors;
+import dev.fanout.internal.store.Blocks;
+import dev.fanout.internal.store.Cursors;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;

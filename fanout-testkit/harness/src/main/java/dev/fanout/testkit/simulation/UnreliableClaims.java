@@ -3,8 +3,8 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.Queue.Depth;
 import dev.fanout.Queue.Statistics;
-import dev.fanout.spi.Claims;
-import dev.fanout.spi.LogRecord;
+import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.LogRecord;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -62,12 +62,12 @@ record UnreliableClaims(Claims claims, Connection connection, QueueChecker check
     }
 
     @Override
-    public Optional<Line> line(String queue, String tenant, String id) {
+    public Optional<InstanceQueue> line(String queue, String tenant, String id) {
         return connection.read(() -> claims.line(queue, tenant, id));
     }
 
     @Override
-    public List<Line> lines(String queue, long after, int limit) {
+    public List<InstanceQueue> lines(String queue, long after, int limit) {
         return connection.read(() -> claims.lines(queue, after, limit));
     }
 

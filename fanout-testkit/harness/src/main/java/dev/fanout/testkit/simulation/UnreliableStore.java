@@ -1,33 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Attachments;
-import dev.fanout.spi.Claims;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.Distances;
-import dev.fanout.spi.Erasures;
-import dev.fanout.spi.History;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Leases;
-import dev.fanout.spi.Log;
-import dev.fanout.spi.Outbox;
-import dev.fanout.spi.Parked;
-import dev.fanout.spi.Queues;
-import dev.fanout.spi.RebuildRequests;
-import dev.fanout.spi.Repartitioning;
-import dev.fanout.spi.Retention;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.Tenants;
-import dev.fanout.spi.Wakes;
-import dev.fanout.spi.internal.AddedRoutes;
-import dev.fanout.spi.internal.FailureFacts;
-import dev.fanout.spi.internal.Inclusions;
-import dev.fanout.spi.internal.InstanceProbes;
-import dev.fanout.spi.internal.PendingChanges;
-import dev.fanout.spi.internal.SelectiveClaims;
+import dev.fanout.internal.store.AddedRoutes;
+import dev.fanout.internal.store.Appends;
+import dev.fanout.internal.store.Attachments;
+import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.Erasures;
+import dev.fanout.internal.store.FailureFacts;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.Inclusions;
+import dev.fanout.internal.store.InstanceProbes;
+import dev.fanout.internal.store.Lag;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.Notifications;
+import dev.fanout.internal.store.Outbox;
+import dev.fanout.internal.store.Parked;
+import dev.fanout.internal.store.PendingChanges;
+import dev.fanout.internal.store.Queues;
+import dev.fanout.internal.store.RebuildRequests;
+import dev.fanout.internal.store.Repartitioning;
+import dev.fanout.internal.store.Retention;
+import dev.fanout.internal.store.SelectiveClaims;
+import dev.fanout.internal.store.StreamPartition;
+import dev.fanout.internal.store.Tenants;
 import dev.fanout.testkit.internal.ForwardingStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
@@ -42,10 +42,11 @@ final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
 
     private final RecordingStore store;
     private final Connection connection;
-    private final UnreliableWakes wakes;
+    private final UnreliableNotifications wakes;
     private final QueueChecker queueChecker;
 
-    UnreliableStore(RecordingStore store, Connection connection, UnreliableWakes wakes, QueueChecker queueChecker) {
+    UnreliableStore(
+            RecordingStore store, Connection connection, UnreliableNotifications wakes, QueueChecker queueChecker) {
         super(store);
         this.store = store;
         this.connection = connection;
@@ -69,7 +70,7 @@ final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
     }
 
     @Override
-    public Wakes wakes() {
+    public Notifications notifications() {
         return wakes;
     }
 
@@ -132,7 +133,7 @@ final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
 
             @Override
             public NextClaim claimNext(
-                    List<Claims.Claim> done, String queue, Claims.Line instance, int most, Duration lease) {
+                    List<Claims.Claim> done, String queue, Claims.InstanceQueue instance, int most, Duration lease) {
                 NextClaim next = probes.claimNext(done, queue, instance, most, lease);
                 queueChecker.acknowledged(done, next.unacknowledged());
                 queueChecker.claimed(List.of(instance.no()), next.claims(), lease, store.claims());
@@ -236,8 +237,8 @@ final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
     }
 
     @Override
-    public Distances distances() {
-        return route(Distances.class, store.distances());
+    public Lag lag() {
+        return route(Lag.class, store.lag());
     }
 
     @Override

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
-import dev.fanout.spi.Platform;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Future;

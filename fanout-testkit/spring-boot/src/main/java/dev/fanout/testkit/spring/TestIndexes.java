@@ -4,7 +4,7 @@ package dev.fanout.testkit.spring;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutException;
 import dev.fanout.StartRefusedException;
-import dev.fanout.spi.internal.engine.ManagedStore;
+import dev.fanout.internal.bridge.ManagedStore;
 import dev.fanout.testkit.internal.SearchIndexes;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -7,17 +7,17 @@ import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.Status;
 import dev.fanout.Status.State;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Distances;
-import dev.fanout.spi.Distances.Lane;
-import dev.fanout.spi.Distances.OfHistory;
-import dev.fanout.spi.Distances.Place;
-import dev.fanout.spi.Distances.Reading;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Lag;
+import dev.fanout.internal.store.Lag.Lane;
+import dev.fanout.internal.store.Lag.OfHistory;
+import dev.fanout.internal.store.Lag.Place;
+import dev.fanout.internal.store.Lag.Reading;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -145,7 +145,7 @@ class BacklogLagTest {
 
     private Fanout<MemoryTransaction> fanout(int auditLane) {
         return Fanout.builder(Intercepted.store(
-                        database.connect(time), Distances.class, call -> call.is("read") ? reading : call.proceed()))
+                        database.connect(time), Lag.class, call -> call.is("read") ? reading : call.proceed()))
                 .stream("assets", s -> s.entities("asset"))
                 .stream("audit", s -> s.lane(auditLane))
                 .child("search", c -> c.of("assets").projection(event -> Outcome.applied()))

@@ -12,7 +12,7 @@ import dev.fanout.ParkedEntity;
 import dev.fanout.Projection;
 import dev.fanout.Settings;
 import dev.fanout.internal.append.PartitionFunction;
-import dev.fanout.spi.Layout;
+import dev.fanout.internal.store.Layout;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

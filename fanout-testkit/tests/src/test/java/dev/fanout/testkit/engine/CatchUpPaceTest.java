@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.InstanceSpec;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.spi.Log;
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.ReadingStore;
+import dev.fanout.testkit.virtual.ReadingStore;
 import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -21,7 +21,7 @@ class CatchUpPaceTest extends QueueScene {
     @Override
     Store<MemoryTransaction> connect() {
         return new ReadingStore<>(super.connect(), (log, partition, from, limit, bytes, delay) -> {
-            Log.Slab slab = log.read(partition, from, limit, bytes, delay);
+            Log.Batch slab = log.read(partition, from, limit, bytes, delay);
             if (slab.records().size() > most) {
                 throw new StoreUnavailableException("no answer in time", new IllegalStateException());
             }

@@ -13,12 +13,12 @@ import dev.fanout.FanoutListener;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Settings;
-import dev.fanout.spi.Log;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.LogProbes;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.LogProbes;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.ReadingStore;
+import dev.fanout.testkit.virtual.ReadingStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -181,13 +181,13 @@ class CheckpointIntervalTest extends VirtualScene {
     void a_publication_that_is_undone_between_two_batches_loses_no_event() throws Exception {
         List<LogRecord> undone = new ArrayList<>();
         Store<MemoryTransaction> store = new ReadingStore<>(connect(), (log, partition, from, limit, bytes, delay) -> {
-            Log.Slab slab = log.read(partition, from, limit, bytes, delay);
+            Log.Batch slab = log.read(partition, from, limit, bytes, delay);
             if (from != 20 || slab.records().size() < 2 || !undone.isEmpty()) {
                 return slab;
             }
             LogRecord other = slab.records().get(1);
             undone.add(new LogRecord(20, other.committedAt(), other.entityNo(), other.size(), other.event()));
-            return new Log.Slab(undone, slab.dueIn());
+            return new Log.Batch(undone, slab.dueIn());
         });
         // Another node relays, so that the cursor reads the log.
         Fanout<MemoryTransaction> relay = start(Fanout.builder(connect()).stream(
@@ -211,14 +211,14 @@ class CheckpointIntervalTest extends VirtualScene {
     void a_gate_commit_does_not_pass_an_event_in_an_undone_page() throws Exception {
         List<LogRecord> undone = new ArrayList<>();
         Store<MemoryTransaction> store = new ReadingStore<>(connect(), (log, partition, from, limit, bytes, delay) -> {
-            Log.Slab slab = log.read(partition, from, limit, bytes, delay);
+            Log.Batch slab = log.read(partition, from, limit, bytes, delay);
             if (from != 20 || slab.records().size() < 2 || !undone.isEmpty()) {
                 return slab;
             }
             LogRecord applied =
                     log.read(partition, 0, 1, bytes, delay).records().get(0);
             undone.add(new LogRecord(20, applied.committedAt(), applied.entityNo(), applied.size(), applied.event()));
-            return new Log.Slab(undone, slab.dueIn());
+            return new Log.Batch(undone, slab.dueIn());
         });
         Fanout<MemoryTransaction> relay = start(Fanout.builder(connect()).stream(
                         "assets", s -> s.entities("asset").partitions(1))

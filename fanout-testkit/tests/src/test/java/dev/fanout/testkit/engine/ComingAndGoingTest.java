@@ -20,7 +20,7 @@ import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
 import dev.fanout.UnknownChildException;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;

@@ -7,7 +7,7 @@ import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutListener;
 import dev.fanout.Outcome;
-import dev.fanout.spi.Platform;
+import dev.fanout.internal.store.Platform;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.ArrayDeque;

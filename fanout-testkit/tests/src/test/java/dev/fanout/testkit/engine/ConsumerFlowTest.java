@@ -11,7 +11,7 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Queue;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -8,13 +8,13 @@ import dev.fanout.Appended;
 import dev.fanout.Applied;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
-import dev.fanout.spi.Log;
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
-import dev.fanout.testkit.spi.ReadingStore;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.ReadingStore;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,7 +32,7 @@ class DeafMemoryTest {
     @CsvSource({"false, 0", "true, 1"})
     void a_delay_child_is_served_from_memory_until_another_cursor_comes(boolean comes, int reads) throws Exception {
         Store<MemoryTransaction> store = new ReadingStore<>(ears, (log, partition, from, limit, bytes, delay) -> {
-            Log.Slab slab = log.read(partition, from, limit, bytes, delay);
+            Log.Batch slab = log.read(partition, from, limit, bytes, delay);
             readWhenDue += delay.isZero() ? 0 : slab.records().size();
             return slab;
         });

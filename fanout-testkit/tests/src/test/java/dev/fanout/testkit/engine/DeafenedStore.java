@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.engine;
 
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Wakes;
-import dev.fanout.spi.Wakes.Hearer;
+import dev.fanout.internal.store.Appends;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Notifications;
+import dev.fanout.internal.store.Notifications.Listener;
 import dev.fanout.testkit.internal.ForwardingStore;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -13,10 +13,10 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /** Lets a test tell a node that it has lost its listener. */
-final class DeafenedStore extends ForwardingStore<MemoryTransaction> implements Wakes {
+final class DeafenedStore extends ForwardingStore<MemoryTransaction> implements Notifications {
 
     private final MemoryStore store;
-    private final List<Hearer> hearers = new ArrayList<>();
+    private final List<Listener> hearers = new ArrayList<>();
 
     DeafenedStore(MemoryStore store) {
         super(store);
@@ -34,32 +34,32 @@ final class DeafenedStore extends ForwardingStore<MemoryTransaction> implements 
     }
 
     @Override
-    public Wakes wakes() {
+    public Notifications notifications() {
         return this;
     }
 
     @Override
-    public void listen(Hearer hearer) {
+    public void listen(Listener hearer) {
         hearers.add(hearer);
-        store.wakes().listen(hearer);
+        store.notifications().listen(hearer);
     }
 
     @Override
     public void stop() {
-        store.wakes().stop();
+        store.notifications().stop();
     }
 
     @Override
     public boolean hold(int lane) {
-        return store.wakes().hold(lane);
+        return store.notifications().hold(lane);
     }
 
     @Override
     public OptionalLong letGo(int lane) {
-        return store.wakes().letGo(lane);
+        return store.notifications().letGo(lane);
     }
 
     void deafen() {
-        hearers.forEach(Hearer::disconnected);
+        hearers.forEach(Listener::disconnected);
     }
 }

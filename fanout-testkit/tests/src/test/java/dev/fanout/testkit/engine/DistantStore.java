@@ -2,12 +2,12 @@
 package dev.fanout.testkit.engine;
 
 import dev.fanout.internal.runtime.BackgroundCall;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 
 /**

@@ -16,7 +16,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Status;
 import dev.fanout.VersionConflictException;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.util.ArrayList;
 import java.util.List;

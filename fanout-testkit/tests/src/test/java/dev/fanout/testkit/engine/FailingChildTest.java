@@ -11,7 +11,7 @@ import dev.fanout.ParkedEntity;
 import dev.fanout.Projection;
 import dev.fanout.Settings;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -8,7 +8,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Queue.State;
 import dev.fanout.Settings;
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.List;

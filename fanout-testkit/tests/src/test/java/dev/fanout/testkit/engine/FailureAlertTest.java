@@ -10,7 +10,7 @@ import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Status.Problem;
-import dev.fanout.spi.Distances.Failed;
+import dev.fanout.internal.store.Lag.Failed;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.net.ConnectException;
 import java.sql.SQLException;
@@ -85,7 +85,7 @@ class FailureAlertTest extends VirtualScene {
     void the_failure_of_an_earlier_release_gets_no_facts_of_the_previous_failure() {
         problemOf(event -> Outcome.failed(new NullPointerException()), EntityRef.of("asset", "7"));
         int mail = connect().attachments().all().get(0).attachment().no();
-        connect().distances().failed(List.of(new Failed(mail, 0, "java.net.ConnectException")));
+        connect().lag().failed(List.of(new Failed(mail, 0, "java.net.ConnectException")));
 
         assertThat(problems()).singleElement().satisfies(problem -> {
             assertThat(problem.kind()).isEqualTo("store_down");

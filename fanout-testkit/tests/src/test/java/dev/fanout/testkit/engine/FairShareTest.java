@@ -12,7 +12,7 @@ import dev.fanout.Outcome;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,7 +10,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.Status;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;

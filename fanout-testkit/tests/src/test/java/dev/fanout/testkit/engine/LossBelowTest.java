@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Append;
 import dev.fanout.Children.Child;
 import dev.fanout.Fanout;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

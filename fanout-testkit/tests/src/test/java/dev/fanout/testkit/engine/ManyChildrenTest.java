@@ -9,14 +9,14 @@ import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
-import dev.fanout.spi.Log;
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
-import dev.fanout.testkit.spi.ReadingStore;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.ReadingStore;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -95,7 +95,7 @@ class ManyChildrenTest {
             FanoutBuilder<MemoryTransaction> builder =
                     builder(new ReadingStore<>(ears, (log, partition, from, limit, bytes, delay) -> {
                         reads++;
-                        Log.Slab slab = log.read(partition, from, limit, bytes, delay);
+                        Log.Batch slab = log.read(partition, from, limit, bytes, delay);
                         // a look at one record is no slab
                         recordsRead += limit == 1 ? 0 : slab.records().size();
                         return slab;

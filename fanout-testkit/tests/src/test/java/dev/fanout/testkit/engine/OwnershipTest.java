@@ -13,7 +13,7 @@ import dev.fanout.StoreUnavailableException;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

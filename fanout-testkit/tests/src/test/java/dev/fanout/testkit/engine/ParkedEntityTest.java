@@ -9,7 +9,7 @@ import dev.fanout.Applied;
 import dev.fanout.Outcome;
 import dev.fanout.ParkedEntity;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

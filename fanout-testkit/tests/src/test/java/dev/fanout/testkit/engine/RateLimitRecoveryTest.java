@@ -14,7 +14,7 @@ import dev.fanout.Queue;
 import dev.fanout.Rate;
 import dev.fanout.RateLimits;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -25,7 +25,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
 import dev.fanout.UnknownChildException;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -13,7 +13,7 @@ import dev.fanout.Settings;
 import dev.fanout.StreamSpec.Partitioner;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

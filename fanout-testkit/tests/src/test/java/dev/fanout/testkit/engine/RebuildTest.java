@@ -18,7 +18,7 @@ import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.State;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.StartRefusedException;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.CommitFate;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;

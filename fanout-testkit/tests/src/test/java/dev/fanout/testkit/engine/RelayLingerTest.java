@@ -14,7 +14,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

@@ -7,12 +7,12 @@ import dev.fanout.Append;
 import dev.fanout.Fanout;
 import dev.fanout.Settings;
 import dev.fanout.WakeMode;
-import dev.fanout.spi.Outbox;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.Wakes;
+import dev.fanout.internal.store.Notifications;
+import dev.fanout.internal.store.Outbox;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,7 +27,7 @@ class RelayPollCountTest {
     private final VirtualPlatform platform = VirtualPlatform.seeded(1);
     private final Deliveries deliveries = new Deliveries();
     private Fanout<MemoryTransaction> fanout;
-    private Wakes.Hearer hearer;
+    private Notifications.Listener hearer;
     private int polls;
     private long running;
 
@@ -104,9 +104,9 @@ class RelayPollCountTest {
             }
             return result;
         });
-        store = Intercepted.store(store, Wakes.class, call -> {
+        store = Intercepted.store(store, Notifications.class, call -> {
             if (call.method().getName().equals("listen")) {
-                hearer = (Wakes.Hearer) call.arguments()[0];
+                hearer = (Notifications.Listener) call.arguments()[0];
             }
             return call.proceed();
         });

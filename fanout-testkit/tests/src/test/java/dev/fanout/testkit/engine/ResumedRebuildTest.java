@@ -8,14 +8,14 @@ import dev.fanout.Fanout;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.Settings;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.History;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.StaleStateException;
+import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
@@ -71,7 +71,7 @@ class ResumedRebuildTest {
                 interrupted = true;
                 int stream = store.leases().survey().layout().streams().get(0).no();
                 database.removeRecords(new StreamPartition(stream, 0), 0, REMOVED);
-                throw new ForgottenException("the place is to be read again");
+                throw new StaleStateException("the place is to be read again");
             }
             return answer;
         });

@@ -14,7 +14,7 @@ import dev.fanout.Rate;
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
 import dev.fanout.TransactionalProjection;
-import dev.fanout.spi.internal.engine.EngineAccess;
+import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.List;

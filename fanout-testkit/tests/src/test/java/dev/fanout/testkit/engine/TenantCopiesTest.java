@@ -12,7 +12,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Queue;
 import dev.fanout.Rate;
 import dev.fanout.RateLimits;
-import dev.fanout.spi.internal.engine.EngineAccess;
+import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.util.List;
 import java.util.Objects;

@@ -18,7 +18,7 @@ import dev.fanout.Verified.Kind;
 import dev.fanout.Verified.Mismatch;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -3,12 +3,12 @@ package dev.fanout.testkit.engine;
 
 import dev.fanout.Append;
 import dev.fanout.Fanout;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import java.time.Instant;
 

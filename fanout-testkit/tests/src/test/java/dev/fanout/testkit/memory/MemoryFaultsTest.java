@@ -9,24 +9,24 @@ import dev.fanout.Event;
 import dev.fanout.Settings;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.StreamSpec;
-import dev.fanout.spi.Appends.EntityAppend;
-import dev.fanout.spi.Appends.NewEvent;
-import dev.fanout.spi.Appends.Route;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Outbox.Placed;
-import dev.fanout.spi.Outbox.Request;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.Wakes;
+import dev.fanout.internal.store.Appends.EntityAppend;
+import dev.fanout.internal.store.Appends.NewEvent;
+import dev.fanout.internal.store.Appends.Route;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Notifications;
+import dev.fanout.internal.store.Outbox.Placed;
+import dev.fanout.internal.store.Outbox.Request;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.contract.StoreRecords;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -157,15 +157,15 @@ class MemoryFaultsTest {
     @Test
     void a_node_that_listens_hears_of_the_crash_and_has_lost_its_lanes() {
         listen();
-        assertThat(store.wakes().hold(0)).isTrue();
+        assertThat(store.notifications().hold(0)).isTrue();
         database.crash(0);
         platform.settle();
         assertThat(heard).containsExactly("connected", "disconnected");
-        assertThat(store.wakes().hold(0)).isFalse();
+        assertThat(store.notifications().hold(0)).isFalse();
         database.restart();
         platform.settle();
         assertThat(heard).endsWith("connected");
-        assertThat(store.wakes().letGo(0)).isEmpty();
+        assertThat(store.notifications().letGo(0)).isEmpty();
     }
 
     @Test
@@ -233,16 +233,16 @@ class MemoryFaultsTest {
     @Test
     void a_node_that_is_cut_off_reaches_nothing_and_its_lane_stays_held() {
         MemoryStore other = database.connect(platform.another());
-        other.wakes().listen(new Ear());
+        other.notifications().listen(new Ear());
         listen();
-        store.wakes().hold(0);
+        store.notifications().hold(0);
         store.cut();
         assertThatThrownBy(() -> store.leases().beat(node)).isInstanceOf(StoreUnavailableException.class);
-        assertThat(store.wakes().letGo(0)).isEmpty();
-        assertThat(other.wakes().hold(0)).isFalse();
+        assertThat(store.notifications().letGo(0)).isEmpty();
+        assertThat(other.notifications().hold(0)).isFalse();
         assertThat(other.leases().beat(node)).isTrue();
         store.mend();
-        assertThat(other.wakes().hold(0)).isTrue();
+        assertThat(other.notifications().hold(0)).isTrue();
         assertThat(store.leases().beat(node)).isTrue();
     }
 
@@ -253,7 +253,7 @@ class MemoryFaultsTest {
 
     private void listen() {
         heard.clear();
-        store.wakes().listen(new Ear());
+        store.notifications().listen(new Ear());
         platform.settle();
     }
 
@@ -267,8 +267,8 @@ class MemoryFaultsTest {
                 .orElseThrow();
     }
 
-    private static Advance step(Lease lease, Layout.Attachment child, LogRecord record) {
-        return new Advance(
+    private static Checkpoint step(Lease lease, Layout.Attachment child, LogRecord record) {
+        return new Checkpoint(
                 lease,
                 child,
                 0,
@@ -323,7 +323,7 @@ class MemoryFaultsTest {
                 .toList();
     }
 
-    private final class Ear implements Wakes.Hearer {
+    private final class Ear implements Notifications.Listener {
 
         @Override
         public void appended(int laneOfRows) {

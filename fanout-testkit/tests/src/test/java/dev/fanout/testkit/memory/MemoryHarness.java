@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.contract.Harness;
 import java.util.ArrayList;
 import java.util.List;

@@ -7,17 +7,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.fanout.AppendRefusedException;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
-import dev.fanout.spi.Appends.EntityAppend;
-import dev.fanout.spi.Appends.NewEvent;
-import dev.fanout.spi.Appends.Route;
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Outbox.Publication;
-import dev.fanout.spi.Outbox.Request;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.Wakes;
+import dev.fanout.internal.store.Appends.EntityAppend;
+import dev.fanout.internal.store.Appends.NewEvent;
+import dev.fanout.internal.store.Appends.Route;
+import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Notifications;
+import dev.fanout.internal.store.Outbox.Publication;
+import dev.fanout.internal.store.Outbox.Request;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.StreamPartition;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -140,7 +140,7 @@ class MemoryStoreTest {
     @Test
     void wakes_are_handed_on_by_the_platform_of_the_node() {
         Ear ear = new Ear();
-        store.wakes().listen(ear);
+        store.notifications().listen(ear);
         assertThat(ear.heard).isEmpty();
         tasks.run();
         commit("a");
@@ -151,7 +151,7 @@ class MemoryStoreTest {
     @Test
     void notifications_that_are_lost_lose_nothing_else() {
         Ear ear = new Ear();
-        store.wakes().listen(ear);
+        store.notifications().listen(ear);
         tasks.run();
         database.loseNotifications(true);
         commit("a");
@@ -167,38 +167,38 @@ class MemoryStoreTest {
     @Test
     void a_connection_that_is_made_again_has_lost_its_lanes_and_what_it_was_about_to_hear() {
         Ear ear = new Ear();
-        store.wakes().listen(ear);
+        store.notifications().listen(ear);
         tasks.run();
         commit("a");
-        assertThat(store.wakes().hold(0)).isTrue();
+        assertThat(store.notifications().hold(0)).isTrue();
         store.reconnect();
         tasks.run();
         assertThat(ear.heard).containsExactly("connected", "connected");
-        assertThat(store.wakes().letGo(0)).isEmpty();
+        assertThat(store.notifications().letGo(0)).isEmpty();
     }
 
     @Test
     void one_lane_is_held_by_one_node() {
         MemoryStore other = database.connect(tasks);
-        store.wakes().listen(new Ear());
-        other.wakes().listen(new Ear());
-        assertThat(store.wakes().hold(0)).isTrue();
-        assertThat(store.wakes().hold(0)).isTrue();
-        assertThat(other.wakes().hold(0)).isFalse();
-        store.wakes().letGo(0);
-        assertThat(other.wakes().hold(0)).isTrue();
+        store.notifications().listen(new Ear());
+        other.notifications().listen(new Ear());
+        assertThat(store.notifications().hold(0)).isTrue();
+        assertThat(store.notifications().hold(0)).isTrue();
+        assertThat(other.notifications().hold(0)).isFalse();
+        store.notifications().letGo(0);
+        assertThat(other.notifications().hold(0)).isTrue();
     }
 
     @Test
     void a_node_that_does_not_listen_holds_nothing() {
-        assertThat(store.wakes().hold(0)).isFalse();
+        assertThat(store.notifications().hold(0)).isFalse();
     }
 
     @Test
     void a_hearer_that_fails_hears_the_next_wake_all_the_same() {
         Ear ear = new Ear();
         ear.failing = true;
-        store.wakes().listen(ear);
+        store.notifications().listen(ear);
         assertThatThrownBy(tasks::run).hasMessage("on purpose");
         ear.failing = false;
         commit("a");
@@ -209,7 +209,7 @@ class MemoryStoreTest {
     @Test
     void a_store_with_threads_of_its_own_ends_them() {
         MemoryStore own = database.connect();
-        own.wakes().listen(new Ear());
+        own.notifications().listen(new Ear());
         own.close();
         assertThat(own.platform().shutdown(Duration.ZERO)).isTrue();
         commit("a");
@@ -297,7 +297,7 @@ class MemoryStoreTest {
         }
     }
 
-    private static final class Ear implements Wakes.Hearer {
+    private static final class Ear implements Notifications.Listener {
 
         private final List<String> heard = new ArrayList<>();
         private boolean failing;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Append;
 import dev.fanout.Appended;
 import dev.fanout.Fanout;
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.AppendRecorder;
 import java.lang.reflect.Proxy;
 import java.util.List;

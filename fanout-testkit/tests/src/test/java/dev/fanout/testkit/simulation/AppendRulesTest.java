@@ -7,11 +7,11 @@ import dev.fanout.Entity;
 import dev.fanout.EntityRef;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.WakeMode;
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Appends.EntityAppend;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Appends;
+import dev.fanout.internal.store.Appends.EntityAppend;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.internal.ForwardingStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
@@ -77,7 +77,7 @@ class AppendRulesTest {
     }
 
     private static boolean isChildDown(Store<?> store) {
-        return store.distances().read().places().stream()
+        return store.lag().read().places().stream()
                 .anyMatch(place -> place.age().toSeconds() >= 2);
     }
 

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.spi.ReadingStore;
+import dev.fanout.testkit.virtual.ReadingStore;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumMap;

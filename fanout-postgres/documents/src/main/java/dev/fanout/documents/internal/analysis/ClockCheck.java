@@ -4,7 +4,7 @@ package dev.fanout.documents.internal.analysis;
 import dev.fanout.Status;
 import dev.fanout.documents.internal.definition.Definition;
 import dev.fanout.documents.internal.sql.Sql;
-import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.internal.problem.ProblemKind;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;

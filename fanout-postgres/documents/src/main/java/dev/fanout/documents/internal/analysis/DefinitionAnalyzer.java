@@ -17,7 +17,7 @@ import dev.fanout.documents.internal.derive.UnboundUse;
 import dev.fanout.documents.internal.sql.Column;
 import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
-import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.internal.problem.ProblemKind;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;

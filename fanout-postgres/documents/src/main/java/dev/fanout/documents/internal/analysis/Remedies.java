@@ -2,7 +2,7 @@
 package dev.fanout.documents.internal.analysis;
 
 import dev.fanout.documents.internal.definition.Definition;
-import dev.fanout.spi.internal.RemedyText;
+import dev.fanout.internal.problem.RemedyText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -20,7 +20,7 @@ import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.runtime.RefreshQueue;
 import dev.fanout.documents.internal.runtime.TriggerWidening;
 import dev.fanout.documents.internal.sql.Sql;
-import dev.fanout.spi.internal.HandlerCall;
+import dev.fanout.internal.bridge.HandlerCall;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;

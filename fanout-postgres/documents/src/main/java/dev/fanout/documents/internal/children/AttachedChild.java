@@ -3,7 +3,7 @@ package dev.fanout.documents.internal.children;
 
 import dev.fanout.Filter;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
-import dev.fanout.spi.internal.AttachmentEpochs;
+import dev.fanout.internal.store.AttachmentEpochs;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;

@@ -4,7 +4,7 @@ package dev.fanout.documents.internal.definition;
 import dev.fanout.Event;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
-import dev.fanout.spi.internal.RefusalReason;
+import dev.fanout.internal.problem.RefusalReason;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -8,7 +8,7 @@ import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.sql.Keys;
 import dev.fanout.documents.internal.sql.NamedCall;
 import dev.fanout.documents.internal.sql.Sql;
-import dev.fanout.spi.internal.engine.DirectAppends;
+import dev.fanout.internal.bridge.DirectAppends;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

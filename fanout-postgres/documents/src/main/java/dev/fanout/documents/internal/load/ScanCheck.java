@@ -11,7 +11,7 @@ import dev.fanout.documents.internal.definition.Definition;
 import dev.fanout.documents.internal.derive.LookupDeriver;
 import dev.fanout.documents.internal.sql.Column;
 import dev.fanout.documents.internal.sql.Sql;
-import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.internal.problem.ProblemKind;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

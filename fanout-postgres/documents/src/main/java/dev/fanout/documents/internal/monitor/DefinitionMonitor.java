@@ -15,7 +15,7 @@ import dev.fanout.documents.internal.runtime.TriggerWidening;
 import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.NamedCall;
 import dev.fanout.documents.internal.sql.Sql;
-import dev.fanout.spi.internal.ProblemKind;
+import dev.fanout.internal.problem.ProblemKind;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;

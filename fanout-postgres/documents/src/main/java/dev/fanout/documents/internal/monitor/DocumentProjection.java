@@ -7,7 +7,7 @@ import dev.fanout.Projection;
 import dev.fanout.Settings;
 import dev.fanout.documents.internal.load.LoadHistory;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
-import dev.fanout.spi.internal.engine.PeriodicWork;
+import dev.fanout.internal.bridge.PeriodicWork;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

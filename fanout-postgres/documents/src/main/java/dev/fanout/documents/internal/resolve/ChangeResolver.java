@@ -13,7 +13,7 @@ import dev.fanout.documents.internal.runtime.RefreshQueue;
 import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Keys;
 import dev.fanout.documents.internal.sql.Sql;
-import dev.fanout.spi.internal.engine.PeriodicWork.Batch;
+import dev.fanout.internal.bridge.PeriodicWork.Batch;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;

@@ -5,7 +5,7 @@ import dev.fanout.ClosedException;
 import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.spi.internal.StoredCauses;
+import dev.fanout.internal.store.StoredCauses;
 import java.sql.SQLException;
 import java.sql.SQLTransientException;
 import java.util.List;

@@ -2,7 +2,7 @@
 package dev.fanout.spring.boot.internal;
 
 import dev.fanout.Fanout;
-import dev.fanout.spi.internal.engine.EngineAccess;
+import dev.fanout.internal.bridge.EngineAccess;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;

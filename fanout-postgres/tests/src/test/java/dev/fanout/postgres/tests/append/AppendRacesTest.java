@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.InstanceOfAssertFactories.throwable;
 
 import dev.fanout.VersionConflictException;
+import dev.fanout.internal.store.Appends.EntityAppend;
+import dev.fanout.internal.store.Appends.Result;
 import dev.fanout.postgres.SqlFailedException;
 import dev.fanout.postgres.tests.kit.Shop;
-import dev.fanout.spi.Appends.EntityAppend;
-import dev.fanout.spi.Appends.Result;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;

@@ -3,11 +3,11 @@ package dev.fanout.postgres.tests.append;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.function.BooleanSupplier;

@@ -3,10 +3,10 @@ package dev.fanout.postgres.tests.differential;
 
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
-import dev.fanout.spi.Appends.EntityAppend;
-import dev.fanout.spi.Appends.NewEvent;
-import dev.fanout.spi.Appends.Result;
-import dev.fanout.spi.Appends.Route;
+import dev.fanout.internal.store.Appends.EntityAppend;
+import dev.fanout.internal.store.Appends.NewEvent;
+import dev.fanout.internal.store.Appends.Result;
+import dev.fanout.internal.store.Appends.Route;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;

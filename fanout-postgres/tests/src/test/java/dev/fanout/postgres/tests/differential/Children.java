@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.differential;
 
-import dev.fanout.spi.Attachments.Deletion;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Layout.Attachment;
+import dev.fanout.internal.store.Attachments.Deletion;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Layout.Attachment;
 import java.util.Comparator;
 import java.util.TreeSet;
 import java.util.stream.Collectors;

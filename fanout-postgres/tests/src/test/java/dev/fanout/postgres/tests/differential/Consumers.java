@@ -3,9 +3,9 @@ package dev.fanout.postgres.tests.differential;
 
 import dev.fanout.InstanceSpec;
 import dev.fanout.InstanceSpec.Policy;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Claims.Holding;
-import dev.fanout.spi.Claims.Line;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Claims.Holding;
+import dev.fanout.internal.store.Claims.InstanceQueue;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -201,7 +201,7 @@ final class Consumers {
         @Override
         public <T> String on(Side<T> side) {
             return side.store.claims().lines(World.QUEUE, 0, ALL).stream()
-                            .map(Line::no)
+                            .map(InstanceQueue::no)
                             .map(no -> "\n    something waits for " + side.lines.name(no))
                             .sorted()
                             .collect(Collectors.joining())
@@ -211,7 +211,7 @@ final class Consumers {
 
         private static String line(String name, Side<?> side) {
             InstanceSpec spec = World.spec(name);
-            Optional<Line> line = side.store.claims().line(World.QUEUE, spec.tenant(), spec.id());
+            Optional<InstanceQueue> line = side.store.claims().line(World.QUEUE, spec.tenant(), spec.id());
             return line.map(one -> side.store.claims().dead(List.of(one.no()), ALL).stream()
                                     .map(dead -> words(dead.claim(), side) + " is dead: " + dead.cause())
                                     .sorted()

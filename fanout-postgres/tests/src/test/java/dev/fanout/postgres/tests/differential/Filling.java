@@ -2,16 +2,16 @@
 package dev.fanout.postgres.tests.differential;
 
 import dev.fanout.Queue.State;
-import dev.fanout.spi.Blocks;
-import dev.fanout.spi.Blocks.Block;
-import dev.fanout.spi.Blocks.Decided;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Queues.Behind;
-import dev.fanout.spi.Queues.Enqueued;
-import dev.fanout.spi.Queues.Item;
-import dev.fanout.spi.Queues.Subscription;
+import dev.fanout.internal.store.Blocks;
+import dev.fanout.internal.store.Blocks.Block;
+import dev.fanout.internal.store.Blocks.Decided;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Queues.Behind;
+import dev.fanout.internal.store.Queues.Enqueued;
+import dev.fanout.internal.store.Queues.Item;
+import dev.fanout.internal.store.Queues.Subscription;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;

@@ -2,6 +2,8 @@
 package dev.fanout.postgres.tests.differential;
 
 import dev.fanout.EntityRef;
+import dev.fanout.internal.store.Appends.NewEvent;
+import dev.fanout.internal.store.Parked.Action;
 import dev.fanout.postgres.tests.differential.Applications.Append;
 import dev.fanout.postgres.tests.differential.Applications.End;
 import dev.fanout.postgres.tests.differential.Applications.Find;
@@ -40,8 +42,6 @@ import dev.fanout.postgres.tests.differential.Steps.Deliver;
 import dev.fanout.postgres.tests.differential.Steps.Flaw;
 import dev.fanout.postgres.tests.differential.Steps.Move;
 import dev.fanout.postgres.tests.differential.Steps.Place;
-import dev.fanout.spi.Appends.NewEvent;
-import dev.fanout.spi.Parked.Wish;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -313,7 +313,7 @@ final class Generator {
                 new Ask(
                         place,
                         dice.coin() ? Optional.of(dice.entity()) : Optional.empty(),
-                        dice.pick(List.of(Wish.REQUEUE, Wish.DISCARD)));
+                        dice.pick(List.of(Action.REQUEUE, Action.DISCARD)));
             case 1 -> new Steps.Look(place);
             case 12, 13 -> Retries.ofChild(dice, place);
             case 2, 3 -> new Take(place.resource(), dice.below(2), dice.rarely() ? 1 : 0);

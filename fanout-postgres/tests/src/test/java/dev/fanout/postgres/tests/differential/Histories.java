@@ -2,14 +2,14 @@
 package dev.fanout.postgres.tests.differential;
 
 import dev.fanout.EntityRef;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.History.Ahead;
+import dev.fanout.internal.store.History.Numbered;
+import dev.fanout.internal.store.History.Page;
+import dev.fanout.internal.store.History.Pruned;
 import dev.fanout.postgres.tests.differential.Nodes.Take;
 import dev.fanout.postgres.tests.differential.Publications.Held;
 import dev.fanout.postgres.tests.differential.Publications.Retain;
-import dev.fanout.spi.History;
-import dev.fanout.spi.History.Ahead;
-import dev.fanout.spi.History.Numbered;
-import dev.fanout.spi.History.Page;
-import dev.fanout.spi.History.Pruned;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

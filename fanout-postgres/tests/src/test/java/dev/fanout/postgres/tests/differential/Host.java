@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.differential;
 
-import dev.fanout.spi.Store;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.StreamPartition;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;

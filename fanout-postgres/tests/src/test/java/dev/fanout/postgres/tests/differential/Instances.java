@@ -6,13 +6,13 @@ import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
 import dev.fanout.ParkedEntity;
 import dev.fanout.Queue.Instance;
-import dev.fanout.spi.Blocks;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Parked.Wish;
-import dev.fanout.spi.Queues;
-import dev.fanout.spi.Queues.Behind;
-import dev.fanout.spi.Queues.Registration;
-import dev.fanout.spi.Queues.Subscription;
+import dev.fanout.internal.store.Blocks;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Queues;
+import dev.fanout.internal.store.Queues.Behind;
+import dev.fanout.internal.store.Queues.Registration;
+import dev.fanout.internal.store.Queues.Subscription;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -36,7 +36,7 @@ final class Instances {
         return switch (dice.below(6)) {
             case 0 -> new Remove(dice.pick(World.INSTANCES));
             case 1, 2 -> new Look();
-            case 3 -> new Unpark(dice.pick(World.INSTANCES), dice.coin(), dice.pick(List.of(Wish.values())));
+            case 3 -> new Unpark(dice.pick(World.INSTANCES), dice.coin(), dice.pick(List.of(Action.values())));
             default ->
                 new Register(World.INSTANCES.stream()
                         .filter(name -> dice.coin())
@@ -105,7 +105,7 @@ final class Instances {
     }
 
     /** Lists what is parked for one, and asks for all of it or for the first. */
-    record Unpark(String name, boolean all, Wish wish) implements Operation {
+    record Unpark(String name, boolean all, Action wish) implements Operation {
 
         @Override
         public <T> String on(Side<T> side) {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.differential;
 
+import dev.fanout.internal.store.Lag;
+import dev.fanout.internal.store.Lag.Failed;
+import dev.fanout.internal.store.Lag.Lane;
+import dev.fanout.internal.store.Lag.Reading;
 import dev.fanout.postgres.tests.differential.Steps.Place;
-import dev.fanout.spi.Distances;
-import dev.fanout.spi.Distances.Failed;
-import dev.fanout.spi.Distances.Lane;
-import dev.fanout.spi.Distances.Reading;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -21,7 +21,7 @@ final class Lags {
         @Override
         public <T> String on(Side<T> side) {
             int attachment = place.attachment(side).no();
-            side.store.distances().failed(List.of(new Failed(attachment, place.partition(), "cause " + nth)));
+            side.store.lag().failed(List.of(new Failed(attachment, place.partition(), "cause " + nth)));
             return "failed";
         }
     }
@@ -31,7 +31,7 @@ final class Lags {
 
         @Override
         public <T> String on(Side<T> side) {
-            Reading reading = side.store.distances().read();
+            Reading reading = side.store.lag().read();
             return reading.lanes().stream()
                             .sorted(Comparator.comparingInt(Lane::lane))
                             .map(lane -> "\n    lane " + lane.lane() + ": " + lane.waiting() + " wait")
@@ -39,7 +39,7 @@ final class Lags {
                     + reading.places().stream().map(Read::words).sorted().collect(Collectors.joining());
         }
 
-        private static String words(Distances.Place place) {
+        private static String words(Lag.Place place) {
             return "\n    " + place.child() + "/" + place.partition() + " of " + place.stream() + " " + place.cursor()
                     + " of " + place.head() + ", " + place.due() + " due for " + Words.roughly(place.age())
                     + ", the last took " + Words.roughly(place.apply())

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.differential;
 
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Queues.Subscription;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Queues.Subscription;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.differential;
 
-import dev.fanout.spi.Store;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.WouldBlockException;
-import dev.fanout.testkit.spi.VirtualPlatform;
+import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.differential;
 
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Leases;
 import dev.fanout.postgres.tests.differential.Publications.Held;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Leases;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Map;

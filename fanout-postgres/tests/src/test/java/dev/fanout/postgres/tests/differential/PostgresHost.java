@@ -2,9 +2,9 @@
 package dev.fanout.postgres.tests.differential;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.postgres.PostgresStore;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.StreamPartition;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.sql.PreparedStatement;

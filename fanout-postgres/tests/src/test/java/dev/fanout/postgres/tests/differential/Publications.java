@@ -2,12 +2,12 @@
 package dev.fanout.postgres.tests.differential;
 
 import dev.fanout.EntityRef;
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Log;
-import dev.fanout.spi.Outbox.Placed;
-import dev.fanout.spi.Outbox.Publication;
-import dev.fanout.spi.Outbox.Request;
+import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.Outbox.Placed;
+import dev.fanout.internal.store.Outbox.Publication;
+import dev.fanout.internal.store.Outbox.Request;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -129,7 +129,7 @@ final class Publications {
 
         @Override
         public <T> String on(Side<T> side) {
-            Log.Slab slab = side.store
+            Log.Batch slab = side.store
                     .log()
                     .read(
                             side.book.partition(stream, partition),

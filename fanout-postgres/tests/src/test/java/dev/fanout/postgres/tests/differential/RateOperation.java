@@ -4,8 +4,8 @@ package dev.fanout.postgres.tests.differential;
 import dev.fanout.EntityRef;
 import dev.fanout.Rate;
 import dev.fanout.RateLimits.Target;
-import dev.fanout.spi.internal.RateLimitRecords;
-import dev.fanout.spi.internal.RateLimitRecords.Source;
+import dev.fanout.internal.store.RateLimitRecords;
+import dev.fanout.internal.store.RateLimitRecords.Source;
 import java.time.Duration;
 import java.util.List;
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.differential;
 
-import dev.fanout.spi.Log;
-import dev.fanout.spi.StreamPartition;
-import dev.fanout.spi.internal.LogHeads;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.LogHeads;
+import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -3,15 +3,15 @@ package dev.fanout.postgres.tests.differential;
 
 import dev.fanout.EntityRef;
 import dev.fanout.InstanceSpec;
+import dev.fanout.internal.store.BoundedUnparking;
+import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.ItemRetries;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Parked.Position;
+import dev.fanout.internal.store.ParkedSelections;
+import dev.fanout.internal.store.ScheduledRetries;
 import dev.fanout.postgres.tests.differential.Steps.Place;
-import dev.fanout.spi.Claims.Claim;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Parked.Position;
-import dev.fanout.spi.Parked.Wish;
-import dev.fanout.spi.internal.BoundedUnparking;
-import dev.fanout.spi.internal.ItemRetries;
-import dev.fanout.spi.internal.ParkedSelections;
-import dev.fanout.spi.internal.ScheduledRetries;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -36,7 +36,7 @@ final class Retries {
                         place,
                         dice.coin() ? dice.entity() : null,
                         dice.pick(BOUNDS),
-                        dice.pick(List.of(Wish.values())));
+                        dice.pick(List.of(Action.values())));
     }
 
     static Operation ofQueue(Dice dice) {
@@ -81,7 +81,7 @@ final class Retries {
         }
     }
 
-    record Select(Place place, EntityRef entity, Instant publishedUntil, Wish action) implements Operation {
+    record Select(Place place, EntityRef entity, Instant publishedUntil, Action action) implements Operation {
         @Override
         public <T> String on(Side<T> side) {
             ParkedSelections selections =

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.differential;
 
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.internal.DeclaredDelays;
-import dev.fanout.spi.internal.FilterHistories;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.DeclaredDelays;
+import dev.fanout.internal.store.FilterHistories;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

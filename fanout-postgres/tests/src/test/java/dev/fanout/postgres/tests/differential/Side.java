@@ -3,7 +3,7 @@ package dev.fanout.postgres.tests.differential;
 
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Store;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;

@@ -2,23 +2,23 @@
 package dev.fanout.postgres.tests.differential;
 
 import dev.fanout.Event;
+import dev.fanout.internal.store.Appends.Route;
+import dev.fanout.internal.store.Cursors.Blocked;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.Forward;
+import dev.fanout.internal.store.Cursors.Freed;
+import dev.fanout.internal.store.Cursors.Gate;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Parked.Request;
+import dev.fanout.internal.store.Queues.Enqueued;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.postgres.tests.differential.Steps.Move;
-import dev.fanout.spi.Appends.Route;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Blocked;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Forward;
-import dev.fanout.spi.Cursors.Freed;
-import dev.fanout.spi.Cursors.Gate;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Parked.Request;
-import dev.fanout.spi.Parked.Wish;
-import dev.fanout.spi.Queues.Enqueued;
-import dev.fanout.spi.StreamPartition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -44,7 +44,7 @@ final class Step {
     private final Map<Long, Long> gates = new HashMap<>();
     private final Map<Long, Long> passed = new HashMap<>();
     private final Map<Long, Blocked> blocked = new TreeMap<>();
-    private final List<Aside> parked = new ArrayList<>();
+    private final List<ParkedRecord> parked = new ArrayList<>();
     private final List<Freed> freed = new ArrayList<>();
     private final List<Forward> forwarded = new ArrayList<>();
     private final Filling filling;
@@ -170,7 +170,7 @@ final class Step {
     }
 
     private void park(LogRecord record) {
-        parked.add(Aside.of(record));
+        parked.add(ParkedRecord.of(record));
         count(0, 0, 0, 0, 1, 0, 0);
     }
 
@@ -195,12 +195,12 @@ final class Step {
         LogRecord first = events.get(0);
         long version = first.event().version();
         boolean failsAgain = random.nextInt(3) == 0;
-        if (request.wish() == Wish.REQUEUE && failsAgain) {
+        if (request.wish() == Action.REQUEUE && failsAgain) {
             block(request.entityNo(), version, request.asks() - random.nextInt(4) / 3);
             return;
         }
         freed.add(new Freed(request.entityNo(), version, events.size() == 1));
-        if (request.wish() == Wish.REQUEUE) {
+        if (request.wish() == Action.REQUEUE) {
             apply(request.entityNo(), version, first.position(), gate(request.entityNo()));
             count(1, 0, 0, 0, -1, 0, 0);
         } else {
@@ -213,11 +213,11 @@ final class Step {
         counts = counts.plus(new Counts(applied, gated, skipped, filtered, parkedNow, discarded, lost));
     }
 
-    Advance advance() {
+    Checkpoint advance() {
         Cursor begins = flawed(from);
         Cursor next = begins.next(to, counts);
         words.append("\n    ").append(next);
-        return new Advance(
+        return new Checkpoint(
                         move.held().of(move.place().resource(), side.book),
                         attachment,
                         move.place().partition(),

@@ -4,11 +4,11 @@ package dev.fanout.postgres.tests.differential;
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import dev.fanout.ParkedEntity;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Parked.Request;
 import dev.fanout.postgres.tests.differential.Publications.Held;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Layout.Attachment;
-import dev.fanout.spi.Parked.Request;
-import dev.fanout.spi.Parked.Wish;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -91,7 +91,7 @@ final class Steps {
     }
 
     /** Asks for parked events of one entity, or of all. */
-    record Ask(Place place, Optional<EntityRef> entity, Wish wish) implements Operation {
+    record Ask(Place place, Optional<EntityRef> entity, Action wish) implements Operation {
 
         @Override
         public <T> String on(Side<T> side) {

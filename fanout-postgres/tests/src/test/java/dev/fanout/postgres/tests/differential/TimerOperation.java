@@ -2,9 +2,9 @@
 package dev.fanout.postgres.tests.differential;
 
 import dev.fanout.EntityRef;
-import dev.fanout.spi.Appends.EntityAppend;
-import dev.fanout.spi.Appends.NewEvent;
-import dev.fanout.spi.internal.Timers;
+import dev.fanout.internal.store.Appends.EntityAppend;
+import dev.fanout.internal.store.Appends.NewEvent;
+import dev.fanout.internal.store.Timers;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -95,7 +95,7 @@ record TimerOperation(Kind kind, String name, EntityRef entity, int second) impl
         return results + " due " + poll.due() + ", later " + poll.next().isPresent() + ", none blocked "
                 + timers.blocked().isEmpty()
                 + (kind == Kind.SCHEDULE ? ", parked calls " + timers.hasParkedCalls("table") : "")
-                + side.store.distances().read().problems().stream()
+                + side.store.lag().read().problems().stream()
                         .filter(problem -> problem.kind().startsWith("timer_"))
                         .map(problem -> problem.subject() + ": " + problem.cause())
                         .sorted()

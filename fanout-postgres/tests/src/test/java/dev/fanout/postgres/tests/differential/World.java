@@ -8,7 +8,7 @@ import dev.fanout.InstanceSpec.Policy;
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
 import dev.fanout.StreamSpec.Partitioner;
-import dev.fanout.spi.Declaration;
+import dev.fanout.internal.store.Declaration;
 import dev.fanout.testkit.contract.StoreRecords;
 import java.time.Duration;
 import java.util.List;

@@ -6,11 +6,11 @@ import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Fanout;
+import dev.fanout.internal.bridge.DeliveryTransaction;
+import dev.fanout.internal.bridge.SharedTransaction;
+import dev.fanout.internal.store.Cursors;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.PgBouncer;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.internal.engine.DeliveryTransaction;
-import dev.fanout.spi.internal.engine.SharedTransaction;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;

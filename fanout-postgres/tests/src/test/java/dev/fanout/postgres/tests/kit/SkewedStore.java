@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.kit;
 
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.Store;
+import dev.fanout.internal.store.Appends;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.Store;
 import dev.fanout.testkit.internal.ForwardingStore;
 import java.sql.Connection;
 import java.time.Duration;

@@ -6,11 +6,11 @@ import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.Layout;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.internal.schema.KnownMigrations;
 import dev.fanout.postgres.tests.kit.Shop;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.Layout;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import dev.fanout.testkit.contract.StoreRecords;

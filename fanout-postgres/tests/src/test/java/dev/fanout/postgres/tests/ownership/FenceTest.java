@@ -7,27 +7,27 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.fanout.EntityRef;
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
+import dev.fanout.internal.store.Appends.EntityAppend;
+import dev.fanout.internal.store.Appends.NewEvent;
+import dev.fanout.internal.store.Appends.Route;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.Forward;
+import dev.fanout.internal.store.Cursors.Freed;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Leases.Held;
+import dev.fanout.internal.store.Outbox;
+import dev.fanout.internal.store.Outbox.Publication;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Shop;
-import dev.fanout.spi.Appends.EntityAppend;
-import dev.fanout.spi.Appends.NewEvent;
-import dev.fanout.spi.Appends.Route;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Forward;
-import dev.fanout.spi.Cursors.Freed;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Leases.Held;
-import dev.fanout.spi.Outbox;
-import dev.fanout.spi.Outbox.Publication;
-import dev.fanout.spi.StreamPartition;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import dev.fanout.testkit.contract.StoreRecords;
@@ -136,7 +136,7 @@ class FenceTest {
     @Test
     void a_stale_cursor_parks_nothing_and_without_the_fence_it_would() {
         publish(unfenced);
-        Advance parking = step(Cursor.START, parked(), List.of());
+        Checkpoint parking = step(Cursor.START, parked(), List.of());
         assertThatThrownBy(() -> fenced.cursors().advance(parking)).isInstanceOf(FencedException.class);
         assertThat(database.number("select count(*) from fanout.parked_entity")).isZero();
         assertThat(database.number("select count(*) from fanout.parked_event")).isZero();
@@ -148,10 +148,10 @@ class FenceTest {
     @Test
     void a_stale_owner_carries_out_no_requeue_and_no_discard_and_without_the_fence_it_would() {
         publish(unfenced);
-        Advance parking = step(Cursor.START, parked(), List.of());
+        Checkpoint parking = step(Cursor.START, parked(), List.of());
         unfenced.cursors().advance(parking);
         Parking freed = new Parking(List.of(), List.of(), List.of(new Freed(entity(), 1, true)));
-        Advance replayed = step(parking.to(), freed, List.of());
+        Checkpoint replayed = step(parking.to(), freed, List.of());
         assertThatThrownBy(() -> fenced.cursors().advance(replayed)).isInstanceOf(FencedException.class);
         assertThat(database.number("select count(*) from fanout.parked_event")).isOne();
         assertThat(database.number("select count(*) from fanout.parked_entity")).isOne();
@@ -165,7 +165,7 @@ class FenceTest {
         publish(unfenced);
         int stream = layout.stream("assets").orElseThrow().no();
         List<Forward> forward = List.of(new Forward(0, entity(), 1, new Route(0, stream, 0, null)));
-        Advance passing = step(Cursor.START, Parking.NONE, forward);
+        Checkpoint passing = step(Cursor.START, Parking.NONE, forward);
         assertThatThrownBy(() -> fenced.cursors().advance(passing)).isInstanceOf(FencedException.class);
         assertThat(database.number("select count(*) from fanout.outbox")).isZero();
 
@@ -176,7 +176,7 @@ class FenceTest {
     @Test
     void a_stale_cursor_counts_no_loss_and_marks_nothing_and_without_the_fence_it_would() {
         Cursor skipped = Cursor.START.next(1, new Counts(0, 0, 0, 0, 0, 0, 1));
-        Advance losing = step(Cursor.START, skipped, Parking.NONE, List.of());
+        Checkpoint losing = step(Cursor.START, skipped, Parking.NONE, List.of());
         assertThatThrownBy(() -> fenced.cursors().advance(losing)).isInstanceOf(FencedException.class);
         assertThat(database.number("select count(*) from fanout.attachment where needs_rebuild"))
                 .isZero();
@@ -227,16 +227,16 @@ class FenceTest {
     private Parking parked() {
         return new Parking(
                 List.of(StoreRecords.blocked(entity(), 1, "broken", 1, 0)),
-                List.of(new Aside(entity(), 1, 0, false)),
+                List.of(new ParkedRecord(entity(), 1, 0, false)),
                 List.of());
     }
 
-    private Advance step(Cursor from, Parking parking, List<Forward> forwarded) {
+    private Checkpoint step(Cursor from, Parking parking, List<Forward> forwarded) {
         return step(from, from.next(1, new Counts(1, 0, 0, 0, 0, 0, 0)), parking, forwarded);
     }
 
-    private Advance step(Cursor from, Cursor to, Parking parking, List<Forward> forwarded) {
-        return new Advance(
+    private Checkpoint step(Cursor from, Cursor to, Parking parking, List<Forward> forwarded) {
+        return new Checkpoint(
                 child,
                 layout.attachment("search").orElseThrow(),
                 0,
@@ -263,8 +263,8 @@ class FenceTest {
         });
     }
 
-    private Advance step() {
-        return new Advance(
+    private Checkpoint step() {
+        return new Checkpoint(
                 child,
                 layout.attachment("search").orElseThrow(),
                 0,

@@ -3,7 +3,7 @@ package dev.fanout.postgres.tests.retention;
 
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;

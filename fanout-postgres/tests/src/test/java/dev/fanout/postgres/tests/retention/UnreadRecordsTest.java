@@ -2,9 +2,9 @@
 package dev.fanout.postgres.tests.retention;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Store;
 import dev.fanout.postgres.PostgresStore;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Store;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;

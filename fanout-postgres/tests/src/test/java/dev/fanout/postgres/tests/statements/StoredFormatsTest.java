@@ -3,13 +3,13 @@ package dev.fanout.postgres.tests.statements;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.internal.bridge.ChildBackfills;
+import dev.fanout.internal.store.AttachmentEpochs;
+import dev.fanout.internal.store.AttachmentKeys;
+import dev.fanout.internal.store.AttachmentKeys.Notes;
+import dev.fanout.internal.store.Inclusions;
+import dev.fanout.internal.store.StoredCauses;
 import dev.fanout.internal.topology.DeliveryGaps;
-import dev.fanout.spi.internal.AttachmentEpochs;
-import dev.fanout.spi.internal.AttachmentKeys;
-import dev.fanout.spi.internal.AttachmentKeys.Notes;
-import dev.fanout.spi.internal.Inclusions;
-import dev.fanout.spi.internal.StoredCauses;
-import dev.fanout.spi.internal.engine.ChildBackfills;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Field;

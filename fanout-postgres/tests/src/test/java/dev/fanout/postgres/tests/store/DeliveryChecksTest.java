@@ -8,17 +8,17 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.StaleStateException;
 import dev.fanout.postgres.tests.differential.ChangedStatements;
 import dev.fanout.postgres.tests.kit.Engines;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.LogRecord;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
@@ -195,7 +195,7 @@ class DeliveryChecksTest {
                         "(",
                         () -> assertThat(deliverDuring("""
                     select pg_advisory_xact_lock(hashtextextended(epoch, entity_no)) from fanout.attachment, fanout.gate;
-                    update fanout.gate set version = 3""")).isInstanceOf(ForgottenException.class)),
+                    update fanout.gate set version = 3""")).isInstanceOf(StaleStateException.class)),
                 refuses(
                         "an applied event",
                         "update fanout.gate set version = 3",
@@ -224,7 +224,7 @@ class DeliveryChecksTest {
                 "refuses " + name,
                 original,
                 mutant,
-                () -> assertThat(deliverAfter(damage)).isInstanceOf(ForgottenException.class));
+                () -> assertThat(deliverAfter(damage)).isInstanceOf(StaleStateException.class));
     }
 
     private DynamicTest check(String name, String original, String mutant, ThrowingCallable test) {
@@ -300,9 +300,9 @@ class DeliveryChecksTest {
         }));
     }
 
-    private Advance advance(Cursor start, Cursor end, long version) {
+    private Checkpoint advance(Cursor start, Cursor end, long version) {
         long entity = record.entityNo();
-        return new Advance(
+        return new Checkpoint(
                 lease,
                 parts.child(),
                 0,

@@ -3,7 +3,7 @@ package dev.fanout.postgres.tests.store;
 
 import static org.awaitility.Awaitility.await;
 
-import dev.fanout.spi.Wakes;
+import dev.fanout.internal.store.Notifications;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
@@ -12,7 +12,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Counts what a listener was told. */
-final class Heard implements Wakes.Hearer {
+final class Heard implements Notifications.Listener {
 
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 

@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.FanoutException;
 import dev.fanout.Settings;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.Lease;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.StaleStateException;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
@@ -171,7 +171,7 @@ class LeasesTest {
         assertThat(database.number("select count(*) from fanout.cursor where partition = 0"))
                 .isOne();
         assertThatThrownBy(() -> parts.cursors.advance(step(lease, from + 10, from + 20, Map.of(1L, 9L), Map.of())))
-                .isInstanceOf(ForgottenException.class);
+                .isInstanceOf(StaleStateException.class);
         assertThat(parts.cursors.gates(parts.child(), List.of(1L))).isEqualTo(Map.of(1L, new Cursors.Gate(4, false)));
     }
 
@@ -182,7 +182,7 @@ class LeasesTest {
         long from = parts.cursors.cursor(parts.child(), 0).position();
         assertThatThrownBy(() -> parts.cursors.advance(step(stale, from, from + 1, Map.of(77L, 1L), Map.of())))
                 .isInstanceOf(FencedException.class);
-        var past = new dev.fanout.spi.Layout.Attachment(
+        var past = new dev.fanout.internal.store.Layout.Attachment(
                 parts.child().no(),
                 "search",
                 parts.child().kind(),
@@ -193,7 +193,7 @@ class LeasesTest {
                 OptionalInt.empty(),
                 0);
         Cursors.Cursor stands = parts.cursors.cursor(parts.child(), 0);
-        assertThatThrownBy(() -> parts.cursors.advance(new Cursors.Advance(
+        assertThatThrownBy(() -> parts.cursors.advance(new Cursors.Checkpoint(
                         lease,
                         past,
                         0,
@@ -258,10 +258,10 @@ class LeasesTest {
         assertThat(seen).containsExactly("3500ms");
     }
 
-    private Cursors.Advance step(Lease lease, long from, long to, Map<Long, Long> gates, Map<Long, Long> passed) {
+    private Cursors.Checkpoint step(Lease lease, long from, long to, Map<Long, Long> gates, Map<Long, Long> passed) {
         Cursors.Cursor stands = new Cursors.Cursor(from, from, new Cursors.Counts(from, 0, 0, 0, 0, 0, 0));
         Cursors.Cursor behind = new Cursors.Cursor(to, to, new Cursors.Counts(to, 0, 0, 0, 0, 0, 0));
-        return new Cursors.Advance(
+        return new Cursors.Checkpoint(
                 lease,
                 parts.child(),
                 0,

@@ -6,6 +6,15 @@ import dev.fanout.EntityRef;
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
 import dev.fanout.WakeMode;
+import dev.fanout.internal.store.Appends.EntityAppend;
+import dev.fanout.internal.store.Appends.NewEvent;
+import dev.fanout.internal.store.Appends.Route;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Outbox;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.postgres.MigrationMode;
 import dev.fanout.postgres.SystemPlatform;
 import dev.fanout.postgres.internal.append.PostgresAppends;
@@ -17,17 +26,8 @@ import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.log.PostgresLog;
 import dev.fanout.postgres.internal.log.PostgresOutbox;
 import dev.fanout.postgres.internal.log.TenantNotifyDebouncer;
-import dev.fanout.postgres.internal.notify.PostgresWakes;
+import dev.fanout.postgres.internal.notify.PostgresNotifications;
 import dev.fanout.postgres.internal.schema.StoreOpener;
-import dev.fanout.spi.Appends.EntityAppend;
-import dev.fanout.spi.Appends.NewEvent;
-import dev.fanout.spi.Appends.Route;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Outbox;
-import dev.fanout.spi.StreamPartition;
 import dev.fanout.testkit.contract.StoreRecords;
 import java.sql.Connection;
 import java.time.Duration;
@@ -66,7 +66,7 @@ final class Parts implements AutoCloseable {
     final PostgresLog log;
     final PostgresCursors cursors;
     final PostgresLeases leases;
-    final PostgresWakes wakes;
+    final PostgresNotifications wakes;
     private final SystemPlatform platform = SystemPlatform.create("parts");
 
     private Parts(StoreContext storeContext, Layout layout) {
@@ -77,7 +77,7 @@ final class Parts implements AutoCloseable {
         log = new PostgresLog(storeContext);
         cursors = new PostgresCursors(storeContext, platform, 4);
         leases = new PostgresLeases(storeContext);
-        wakes = new PostgresWakes(storeContext);
+        wakes = new PostgresNotifications(storeContext);
     }
 
     static Parts open(DataSource pool, DataSource direct) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.store;
 
+import dev.fanout.internal.store.Store;
 import dev.fanout.postgres.PostgresStore;
-import dev.fanout.spi.Store;
 import dev.fanout.testkit.TestDatabase;
 import dev.fanout.testkit.contract.Harness;
 import dev.fanout.testkit.internal.DocumentChangeRows;

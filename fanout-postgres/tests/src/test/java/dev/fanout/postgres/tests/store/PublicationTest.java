@@ -5,16 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
-import dev.fanout.spi.FencedException;
-import dev.fanout.spi.ForgottenException;
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.Frontier.Range;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Outbox;
-import dev.fanout.spi.Outbox.Placed;
-import dev.fanout.spi.Outbox.Publication;
-import dev.fanout.spi.StreamPartition;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.Frontier.Range;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Outbox;
+import dev.fanout.internal.store.Outbox.Placed;
+import dev.fanout.internal.store.Outbox.Publication;
+import dev.fanout.internal.store.StaleStateException;
+import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
@@ -176,7 +176,7 @@ class PublicationTest {
         parts.append(database.dataSource(), "a0");
 
         assertThatThrownBy(() -> parts.publish(lease, Frontier.START, 10, Map.of(parts.partition(0), 7L)))
-                .isInstanceOf(ForgottenException.class);
+                .isInstanceOf(StaleStateException.class);
 
         assertThat(parts.outbox.waiting(0)).isOne();
         assertThat(read(parts.partition(0), 0, 10, 1000)).isEmpty();
@@ -353,7 +353,7 @@ class PublicationTest {
         append(rows);
 
         assertThatThrownBy(() -> parts.publish(lease, Frontier.START, 100, Map.of(parts.partition(0), rows + 1L)))
-                .isInstanceOf(ForgottenException.class)
+                .isInstanceOf(StaleStateException.class)
                 .hasMessageContaining("ends before " + rows + ", but was published up to " + (rows + 1));
         assertThatThrownBy(() -> parts.publish(stale, Frontier.START)).isInstanceOf(FencedException.class);
         for (String column : List.of("timeline", "table_oid", "database_oid")) {

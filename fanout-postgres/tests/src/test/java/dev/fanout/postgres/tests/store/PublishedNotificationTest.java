@@ -3,12 +3,12 @@ package dev.fanout.postgres.tests.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Notifications;
+import dev.fanout.internal.store.Outbox;
 import dev.fanout.postgres.internal.jdbc.ChannelNames;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Outbox;
-import dev.fanout.spi.Wakes;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.util.ArrayList;
@@ -127,7 +127,7 @@ class PublishedNotificationTest {
         }
     }
 
-    private final class Receiver implements Wakes.Hearer {
+    private final class Receiver implements Notifications.Listener {
         @Override
         public void appended(int lane) {}
 

@@ -4,10 +4,10 @@ package dev.fanout.postgres.tests.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.fanout.internal.bridge.SharedTransaction;
+import dev.fanout.internal.store.Platform;
 import dev.fanout.postgres.SystemPlatform;
 import dev.fanout.postgres.internal.cursor.PostgresCursors;
-import dev.fanout.spi.Platform;
-import dev.fanout.spi.internal.engine.SharedTransaction;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.lang.reflect.Proxy;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Outbox.Publication;
 import dev.fanout.postgres.SqlFailedException;
-import dev.fanout.spi.Frontier;
-import dev.fanout.spi.Lease;
-import dev.fanout.spi.Outbox.Publication;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.lang.reflect.InvocationTargetException;

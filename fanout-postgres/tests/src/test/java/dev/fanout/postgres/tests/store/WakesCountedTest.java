@@ -10,7 +10,7 @@ import dev.fanout.Settings;
 import dev.fanout.postgres.internal.jdbc.DirectConnections;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.postgres.internal.notify.PostgresWakes;
+import dev.fanout.postgres.internal.notify.PostgresNotifications;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.FanoutTest;
@@ -37,7 +37,7 @@ class WakesCountedTest {
 
     private final TestDatabase database;
     private final Heard heard = new Heard();
-    private PostgresWakes counter;
+    private PostgresNotifications counter;
     private Fanout<Connection> engine;
     private Fanout<Connection> host;
 
@@ -49,7 +49,7 @@ class WakesCountedTest {
         engine = Engines.started(database.pool(4), event -> Outcome.applied(), settings);
         host = Engines.on(database.pool(4)).build();
         DirectConnections direct = DirectConnections.of(database.dataSource(), database.dataSource());
-        counter = new PostgresWakes(new StoreContext(new SchemaName("fanout"), database.dataSource(), direct));
+        counter = new PostgresNotifications(new StoreContext(new SchemaName("fanout"), database.dataSource(), direct));
         counter.listen(heard);
         heard.awaitConnected(1);
         Engines.append(host, "first");

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.ChildSpec;
+import dev.fanout.internal.store.Store;
 import dev.fanout.postgres.PostgresStore;
-import dev.fanout.spi.Store;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;

@@ -4,14 +4,14 @@ package dev.fanout.postgres.tests.torture;
 import dev.fanout.Event;
 import dev.fanout.Queue.Depth;
 import dev.fanout.Queue.Item;
+import dev.fanout.internal.store.Appends;
+import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.InstanceProbes;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.SelectiveClaims;
+import dev.fanout.internal.store.Store;
 import dev.fanout.postgres.tests.torture.History.Fate;
-import dev.fanout.spi.Appends;
-import dev.fanout.spi.Claims;
-import dev.fanout.spi.Cursors;
-import dev.fanout.spi.LogRecord;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.internal.InstanceProbes;
-import dev.fanout.spi.internal.SelectiveClaims;
 import dev.fanout.testkit.internal.ForwardingStore;
 import java.sql.Connection;
 import java.time.Duration;
@@ -36,7 +36,7 @@ final class Witness extends ForwardingStore<Connection> {
 
     private final Store<Connection> store;
     private final Recorder recorder;
-    private final Map<Long, Claims.Line> lines = new ConcurrentHashMap<>();
+    private final Map<Long, Claims.InstanceQueue> lines = new ConcurrentHashMap<>();
     private final Map<Claims.Claim, Long> numbers = new ConcurrentHashMap<>();
     private final Map<String, Long> inHand = new ConcurrentHashMap<>();
     private final Set<Long> unanswered = ConcurrentHashMap.newKeySet();
@@ -110,7 +110,7 @@ final class Witness extends ForwardingStore<Connection> {
             /** Needs no record, because the witnessed consumer names no instance. */
             @Override
             public NextClaim claimNext(
-                    List<Claims.Claim> done, String queue, Claims.Line instance, int most, Duration lease) {
+                    List<Claims.Claim> done, String queue, Claims.InstanceQueue instance, int most, Duration lease) {
                 return probes.claimNext(done, queue, instance, most, lease);
             }
         };
@@ -140,7 +140,7 @@ final class Witness extends ForwardingStore<Connection> {
             List<Claim> got = call.get();
             List<LogRecord> events = got.isEmpty() ? List.of() : claims.events(got);
             for (Claim claim : got) {
-                Line line = lines.get(claim.line());
+                InstanceQueue line = lines.get(claim.line());
                 events.stream()
                         .filter(one -> one.entityNo() == claim.entityNo()
                                 && one.event().version() == claim.version())
@@ -194,20 +194,20 @@ final class Witness extends ForwardingStore<Connection> {
             return lost;
         }
 
-        private List<Line> seen(List<Line> found) {
+        private List<InstanceQueue> seen(List<InstanceQueue> found) {
             found.forEach(line -> lines.put(line.no(), line));
             return found;
         }
 
         @Override
-        public Optional<Line> line(String queue, String tenant, String id) {
-            Optional<Line> found = claims.line(queue, tenant, id);
+        public Optional<InstanceQueue> line(String queue, String tenant, String id) {
+            Optional<InstanceQueue> found = claims.line(queue, tenant, id);
             seen(found.stream().toList());
             return found;
         }
 
         @Override
-        public List<Line> lines(String queue, long after, int limit) {
+        public List<InstanceQueue> lines(String queue, long after, int limit) {
             return seen(claims.lines(queue, after, limit));
         }
 

@@ -8,17 +8,17 @@ import dev.fanout.Append;
 import dev.fanout.Fanout;
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
+import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.Counts;
+import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Lease;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Diary;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.postgres.tests.kit.Shop;
-import dev.fanout.spi.Cursors.Advance;
-import dev.fanout.spi.Cursors.Counts;
-import dev.fanout.spi.Cursors.Cursor;
-import dev.fanout.spi.Cursors.Parking;
-import dev.fanout.spi.Declaration;
-import dev.fanout.spi.Layout;
-import dev.fanout.spi.Lease;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import dev.fanout.testkit.contract.StoreRecords;
@@ -160,7 +160,7 @@ class HeldSnapshotTest {
         return IntStream.rangeClosed(1, ENTITIES).mapToObj(Long::valueOf).toList();
     }
 
-    private static Advance step(Lease lease, Layout.Attachment child, int slab) {
+    private static Checkpoint step(Lease lease, Layout.Attachment child, int slab) {
         Map<Long, Long> gates = new HashMap<>();
         Map<Long, Long> passed = new HashMap<>();
         for (Long entity : entities()) {
@@ -169,7 +169,7 @@ class HeldSnapshotTest {
                 passed.put(entity, (long) slab);
             }
         }
-        return new Advance(
+        return new Checkpoint(
                 lease, child, 0, at(slab), at(slab + 1), gates, passed, Parking.NONE, List.of(), Optional.empty());
     }
 

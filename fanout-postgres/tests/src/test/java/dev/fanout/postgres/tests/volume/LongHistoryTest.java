@@ -7,9 +7,9 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.Rebuilds.Option;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Lag.OfHistory;
 import dev.fanout.postgres.tests.kit.Engines;
-import dev.fanout.spi.Cursors.Aside;
-import dev.fanout.spi.Distances.OfHistory;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
@@ -118,7 +118,7 @@ class LongHistoryTest {
             for (String question : QUESTIONS) {
                 report(question + " -- as a rebuild begins", median(() -> ask(statement, question)));
             }
-            database.execute(PARK.formatted(Aside.OF_HISTORY));
+            database.execute(PARK.formatted(ParkedRecord.OF_HISTORY));
             for (String question : List.of("select * from fanout.lag", "select * from fanout.audit")) {
                 assertProbesOnly(question);
                 report(question + " -- in a rebuild", median(() -> ask(statement, question)));

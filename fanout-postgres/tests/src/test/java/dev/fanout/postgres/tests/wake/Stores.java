@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.wake;
 
-import dev.fanout.spi.Leases;
-import dev.fanout.spi.Leases.Survey;
-import dev.fanout.spi.Store;
-import dev.fanout.spi.Wakes;
+import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Leases.Survey;
+import dev.fanout.internal.store.Notifications;
+import dev.fanout.internal.store.Store;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -39,17 +39,19 @@ final class Stores {
 
     /** Returns a store that wraps its receiver of notifications as one that was written for 0.10 would. */
     static Store<Connection> withoutStreamNumbers(Store<Connection> store) {
-        Wakes wakes = proxy(
-                Wakes.class,
+        Notifications wakes = proxy(
+                Notifications.class,
                 (self, method, arguments) -> method.getName().equals("listen")
-                        ? call(store.wakes(), method, new Object[] {withoutStreamNumbers((Wakes.Hearer) arguments[0])})
-                        : call(store.wakes(), method, arguments));
+                        ? call(store.notifications(), method, new Object[] {
+                            withoutStreamNumbers((Notifications.Listener) arguments[0])
+                        })
+                        : call(store.notifications(), method, arguments));
         return replacing(store, "wakes", wakes);
     }
 
-    private static Wakes.Hearer withoutStreamNumbers(Wakes.Hearer receiver) {
+    private static Notifications.Listener withoutStreamNumbers(Notifications.Listener receiver) {
         return proxy(
-                Wakes.Hearer.class,
+                Notifications.Listener.class,
                 (self, method, arguments) -> method.getName().equals("published") && method.isDefault()
                         ? InvocationHandler.invokeDefault(self, method, arguments)
                         : call(receiver, method, arguments));

@@ -3,7 +3,7 @@ package dev.fanout.spring.boot.internal.append;
 
 import dev.fanout.Append;
 import dev.fanout.EntityRef;
-import dev.fanout.spi.internal.HistoryPolicies;
+import dev.fanout.internal.store.HistoryPolicies;
 import dev.fanout.spring.boot.FanoutEvent;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;

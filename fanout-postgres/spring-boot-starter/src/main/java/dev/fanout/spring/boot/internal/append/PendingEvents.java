@@ -2,9 +2,9 @@
 package dev.fanout.spring.boot.internal.append;
 
 import dev.fanout.EntityRef;
-import dev.fanout.spi.Appends.EntityAppend;
-import dev.fanout.spi.Appends.Route;
-import dev.fanout.spi.internal.engine.DirectAppends.Prepared;
+import dev.fanout.internal.bridge.DirectAppends.Prepared;
+import dev.fanout.internal.store.Appends.EntityAppend;
+import dev.fanout.internal.store.Appends.Route;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;

@@ -6,7 +6,7 @@ import dev.fanout.Fanout;
 import dev.fanout.FanoutException;
 import dev.fanout.Filter;
 import dev.fanout.Inspector;
-import dev.fanout.spi.internal.MisspelledTypes;
+import dev.fanout.internal.problem.MisspelledTypes;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import dev.fanout.spring.boot.internal.append.EventMapping;

@@ -2,8 +2,8 @@
 package dev.fanout.spring.boot.internal.sinks;
 
 import dev.fanout.FanoutException;
-import dev.fanout.spi.internal.FanoutThread;
-import dev.fanout.spi.internal.engine.ManagedStore;
+import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.bridge.ManagedStore;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.bridge;
+
+import dev.fanout.Fanout;
+import dev.fanout.FanoutBuilder;
+import dev.fanout.InstanceSpec;
+import dev.fanout.Queue;
+import dev.fanout.Status;
+import dev.fanout.StreamSpec;
+import dev.fanout.internal.store.Layout;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives fanout's other modules the operations of a builder and of an engine that are not public API. Add such an
+ * operation to {@link Declarations} or to a part of {@link Internals}.
+ */
+public final class EngineAccess {
+
+    private static volatile @Nullable Bridge bridge;
+
+    private EngineAccess() {}
+
+    /** Reaches the engine's packages, on which this package must not depend. */
+    public interface Bridge {
+
+        /** Implements {@link EngineAccess#of(FanoutBuilder)}. */
+        Declarations declarations(FanoutBuilder<?> builder);
+
+        /** Implements {@link EngineAccess#find}. */
+        <T> Optional<Internals<T>> internals(Fanout<T> fanout);
+    }
+
+    /**
+     * The internal side of an engine.
+     *
+     * @param <T> the store's transaction handle
+     */
+    public interface Internals<T> extends DirectAppends<T>, ChildBackfills, TestResets {
+
+        /** As {@code Inspector.problems}, and passes on the statistics that it reads if there is a queue. */
+        List<Status.Problem> problems(Status status, Consumer<List<Queue.Statistics>> queues);
+
+        /** Makes {@code close()} of the engine and of its consumers wait for the rest of a timeout that starts now. Stops nothing. */
+        void startCloseTimeout(Duration timeout);
+
+        /** As {@link Queue#declareForAllTenants}, but leaves each instance that was declared or registered for its own tenant. */
+        void declareForRemainingTenants(String queue, InstanceSpec instance);
+    }
+
+    /** The internal side of a builder. */
+    public interface Declarations {
+
+        /** Declares the periodic work of a child. */
+        void periodicWork(String child, PeriodicWork work);
+
+        /** Limits a transactional child to one call at a time across all partitions and processes. */
+        void serial(String child);
+
+        /** Lets a projection that declares no start receive the history when it is first attached. */
+        void impliedHistory(String child);
+
+        /** Overrides {@link #impliedHistory}, before or after that call, for a child that the application wants at the tail. */
+        void declineHistory(String child);
+
+        /** Adds a step that runs when the engine is built, before the declarations are validated. */
+        void beforeBuild(Completion completion);
+
+        /** Sets the application's handlers. */
+        void handlers(HandlerDeclarations handlers);
+    }
+
+    /** Adds declarations that depend on all the others. */
+    public interface Completion {
+
+        /**
+         * Completes the declarations. May also call the builder.
+         *
+         * @param streams the mutable streams, by name
+         * @param stored reads the stored layout, which is empty before the schema exists; throws a {@code FanoutException}
+         */
+        void complete(Map<String, StreamSpec> streams, Supplier<Optional<Layout>> stored);
+    }
+
+    /** Sets the bridge. {@link FanoutBuilder} calls this when its class is initialized, so before any engine exists. */
+    public static void install(Bridge value) {
+        bridge = value;
+    }
+
+    /** Returns the internal side of a builder. */
+    public static Declarations of(FanoutBuilder<?> builder) {
+        return Objects.requireNonNull(bridge).declarations(builder);
+    }
+
+    /** Returns the internal side of an engine. Use {@link #find} where a mock must be tolerated. */
+    public static <T> Internals<T> of(Fanout<T> fanout) {
+        return Objects.requireNonNull(find(fanout).orElse(null), "this Fanout is a mock without an engine; use a spy");
+    }
+
+    /** Returns the internal side of an engine, or empty for a mock that has no engine behind it. */
+    public static <T> Optional<Internals<T>> find(Fanout<T> fanout) {
+        return Optional.ofNullable(bridge).flatMap(installed -> installed.internals(fanout));
+    }
+}

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.bridge;
+
+import dev.fanout.internal.store.EmptiedSchemas;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Lets the testkit reset an engine between tests. Obtain it from {@link EngineAccess}. */
+public interface TestResets {
+
+    /** Returns the store's schema, or empty if the store has no tables. */
+    Optional<EmptiedSchemas> schema();
+
+    /**
+     * Stops the node and the consumers, and returns whether all handlers returned in time.
+     *
+     * @param restarts receives the actions that start again what was running
+     */
+    boolean suspend(Duration timeout, List<Runnable> restarts);
+
+    /** Suspends or resumes the counting of queue items, which a stopped engine continues. Resuming wakes the subscriptions. */
+    void setReadsSuspended(boolean suspended);
+
+    /** Returns the managed stores of the declared children, bound to them, by child name. */
+    Map<String, ManagedStore> managedStores();
+
+    /** Returns whether this engine delivers events. */
+    boolean isRunning();
+
+    /** See {@link DirectAppends#recoverIfEmptied()}. */
+    boolean recoverIfEmptied();
+}

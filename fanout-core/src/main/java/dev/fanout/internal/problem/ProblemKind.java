@@ -1,0 +1,551 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.problem;
+
+import dev.fanout.Status.Problem;
+import dev.fanout.Status.Severity;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * The catalogue of problems: each kind with its severity, meaning and remedy. Data that is known to be lost, wrong or
+ * undeliverable is an error, and a risk is a warning. {@code ProblemsPageTest} generates the entries of
+ * {@code docs/reference/problems.md} from this catalogue, so a description is Markdown with links relative to that page.
+ *
+ * <p>SQL and the modules that use only the public API name a kind by its {@link #id()}. The engine applies
+ * {@link #classify} to their reports when it reads them.
+ */
+public enum ProblemKind {
+    NO_NODES(Rule.VARIES, """
+            Nothing is delivered, because no node runs.
+            Remedy: Start the application. If it runs, check its connection with `fanout doctor`."""),
+    DEAD_NODE(Rule.VARIES, """
+            A registered node sends no heartbeat, as after a crash.
+            Remedy: Restart it. Other nodes take over the children that they declare, and remove it after six lease
+            lengths."""),
+    RELAY_STUCK(Rule.ERROR, """
+            Committed events do not leave the outbox, because their lane has no relay or is not draining.
+            Remedy: Check the nodes' logs, and run `fanout doctor`."""),
+    RELAY_LATE(Rule.RUNTIME_WARNING, """
+            Events wait in the outbox, but the relay is catching up, as after an import.
+            Remedy: If it lasts, run `fanout doctor`, or [add
+            lanes](scaling.md#add-partitions-lanes-and-nodes)."""),
+    LISTEN_DOWN(Rule.RUNTIME_WARNING, """
+            Events arrive up to a second late, because this process has had no LISTEN connection for 30 s and polls
+            instead (`Status.deaf()`). The database answers.
+            Remedy: Check [`direct(..)`](operations.md#connections) and the connection limits."""),
+    UNOWNED(Rule.VARIES, """
+            The child receives nothing, because no live node declares it, or the nodes have given it up, as after
+            `Outcome.unknown`. `FanoutListener.unowned` reports it too.
+            Remedy: Start a node that runs the child. After a rollback of `renamedFrom`,
+            [rename it back](changing-streams.md#rename-a-child). If you forgot `renamedFrom`, detach the new name and deploy it.
+            The new name's events then repeat, so rebuild a read model.
+            Only if you removed it, run `fanout detach CHILD`, which drops its unread events."""),
+    STORE_DOWN(Rule.VARIES, """
+            Deliveries fail. The store may be down, or the handler may fail for a single event. The cause is
+            the root exception; `starved:` means that a queue's handler fails for every item.
+            Remedy: Fix the cause. fanout retries, and may park an event that keeps failing."""),
+    HANDLER_FAILING(Rule.VARIES, """
+            Deliveries fail with an exception that points to the code or the event, such as a `NullPointerException`,
+            a value too long for its column or an optimistic-lock conflict.
+            The gauge `fanout_store_down` counts this kind too.
+            Remedy: Fix the handler or filter. fanout retries, and may park an event that keeps failing. A strict child's
+            line can [precede its order](failures.md#keep-a-strict-order): let the handler insert the missing row."""),
+    STUCK(Rule.ERROR, """
+            The lag does not fall, because the handler hangs or is too slow. The cause names a recent failure, if any.
+            Remedy: Raise the `concurrency` if the problem advises that. Otherwise look for a hanging call in the
+            owner's thread dump, and run `fanout doctor`."""),
+    LATE(Rule.RUNTIME_WARNING, """
+            Events reach this child over 30 seconds late. That is normal after an import. The cause names a recent
+            failure, if any.
+            If the child spends most of its time in its handler, the problem gives the time per call, and the
+            `concurrency` and the pool size that would keep up.
+            Remedy: Wait while the lag falls. If it lasts, the handler is slower than your writes: [increase its
+            throughput](projections.md#increase-throughput)."""),
+    PAUSED(Rule.VARIES, """
+            The child receives nothing, because it was paused.
+            Remedy: Run `fanout resume CHILD`."""),
+    THROTTLED(Rule.RUNTIME_WARNING, """
+            The child is late because of its [rate limit](rate-limits.md).
+            Remedy: Accept the lag, or run `fanout rate set`."""),
+    PARKED_EVENTS(Rule.VARIES_BUT_HEALTHY, """
+            An entity's event failed, so fanout holds it back with that entity's later events. Other entities
+            continue. It is only a warning while every parked entity waits for an [automatic retry](failures.md), which by
+            default follows a transient failure, or any exception of a `@FanoutHandler`. A child with
+            [`maxAttempts`](failures.md#stop-after-n-attempts) parks an entity at its first failure, and the wait for its
+            fallback is a warning too.
+            Remedy: Run `fanout parked list`, fix the cause, and [requeue or
+            discard](failures.md#requeue-or-discard-parked-events)."""),
+    ORDER_NOT_STRICT(Rule.RUNTIME_WARNING, """
+            Events can pass each other despite a [strict order](failures.md#keep-a-strict-order), because a stream was
+            repartitioned, or an entity was parked without the option.
+            Remedy: Return to one partition, or requeue the parked events. Then rebuild the child."""),
+    ORDER_BROKEN(Rule.ADVICE, """
+            A read model that joins entities may be wrong, because an event [passed one of another entity
+            type](failures.md#a-read-model-in-postgresql), or a repartition gave up a strict order. The cause names the
+            first such event. The subject is `CHILD`, or `CHILD@N` for a later generation.
+            Remedy: Fix the failure, even a line's foreign key to a later order, and rebuild the child. Declare `strictOrder` to
+            prevent the warning, or `joins(false)` if the child joins nothing."""),
+    RETENTION_NEAR(Rule.WARNING_BUT_UNHEALTHY, """
+            A child or queue that declares `dropBehind` is about to lose an unread event, which has used 80% of the
+            [retention](children.md#retention).
+            Remedy: Let it catch up, or deploy it without `dropBehind`."""),
+    LOG_HELD(Rule.RUNTIME_WARNING, """
+            The log grows, because a child or queue instance has not read records that are older than the
+            [retention](children.md#retention). A handler that was removed without a detach does that too. Nothing is lost.
+            Remedy: Resume it or let it catch up. If it is obsolete, detach the child or remove the instance. If it may miss
+            events, declare `dropBehind`."""),
+    HISTORY_HELD(Rule.RUNTIME_WARNING, """
+            The history grows, because a rebuilding or lagging child has held back its [policy](history.md) for an
+            hour.
+            Remedy: Let it catch up, end its rebuild, or detach it."""),
+    ERASURE_UNHANDLED(Rule.RUNTIME_WARNING, """
+            A child may still hold [erased](erasure.md) data, because it has no handler for the tombstone.
+            Remedy: Add one with `@OnEvent` or `on(..)`. Then rebuild, or delete the data yourself."""),
+    UNUSED_STREAM(Rule.ADVICE, """
+            Properties such as `fanout.streams.orders.history` have no effect, because that stream has no entity type,
+            child or record. The starter names a default stream after its entity type, such as `order`.
+            Remedy: Use the name that the problem suggests, or set the stream's `entities`."""),
+    HIBERNATE_CACHE(Rule.ADVICE, """
+            A [loader](document-loaders.md#spring-boot) reads Hibernate's second-level cache, so its documents can be
+            stale.
+            Remedy: Set `CacheRetrieveMode.BYPASS` on sessions that you open and on queries that have their own
+            cache mode, and find natural ids with a query. Then raise the `revision`."""),
+    HIBERNATE_TENANT(Rule.ADVICE, """
+            A handler may use Hibernate without a tenant, because fanout's threads lack your thread-local one.
+            Remedy: Define a [`DeliveryContext`](tenants.md#set-the-tenant-around-a-delivery) bean."""),
+    LOST_RECORDS(Rule.ERROR_BUT_HEALTHY, """
+            The store lacks events, because they expired under `dropBehind` or were deleted before the child read them.
+            Remedy: Run `fanout rebuild CHILD`. Without a reset, let the child run, and accept the loss with `fanout resolve`."""),
+    NEEDS_REBUILD(Rule.ERROR_BUT_HEALTHY, """
+            The store is incomplete or wrong, [for example](rebuild.md#when-a-child-needs-a-rebuild) after a
+            database restore.
+            Remedy: Run `fanout rebuild CHILD`. For handlers without `reset()`, check their effects and run
+            `fanout resolve needs_rebuild --all`. After a [PostgreSQL upgrade](postgres-upgrade.md) that lost
+            nothing, run `fanout upgraded` instead."""),
+    LATE_START(Rule.ERROR_BUT_HEALTHY, """
+            A `fromBeginning()` projection lacks the oldest events, which the log no longer held.
+            Remedy: Rebuild it, or remove `fromBeginning()`."""),
+    TABLES_EMPTIED(Rule.ERROR, """
+            Some of fanout's tables were [emptied](operations.md#emptied-tables), and others still hold data.
+            Remedy: Restore the database from a backup. In a test, empty all tables of the schema together."""),
+    DATA_LOST(Rule.ERROR_BUT_HEALTHY, """
+            Tables of fanout were [emptied](operations.md#emptied-tables) outside a test, and delivery has continued
+            without their rows.
+            Remedy: Restore the database from a backup. Or rebuild the children, and run `fanout resolve data_lost
+            SCHEMA`."""),
+    STORE_EMPTIED(Rule.VARIES, """
+            The store lacks its data, because it was [emptied, recreated or
+            replaced](rebuild.md#detect-an-emptied-store). It is only a warning for a generation before its switch.
+            Remedy: Rebuild the child. Repeat a rebuild that was running."""),
+    FOREIGN_VERSION(Rule.ERROR_BUT_HEALTHY, """
+            The store ignores new events, because it holds [higher versions from another
+            database](rebuild.md#detect-versions-from-another-database), as after a staging reset.
+            Remedy: Check that nothing else feeds the store, then run `fanout rebuild CHILD`."""),
+    STORE_UNCHECKED(Rule.RUNTIME_WARNING, """
+            `storeId()` fails, so fanout cannot tell whether the store was emptied.
+            Remedy: Check the connection to the store, and the account's permissions."""),
+    REBUILDING(Rule.RUNTIME_WARNING, """
+            The store is incomplete until its rebuild ends.
+            Remedy: Wait with `fanout rebuild --follow CHILD`."""),
+    BACKFILL_WAITING(Rule.RUNTIME_WARNING, """
+            A `fromHistory()` child receives nothing yet, or a stream does not yet get the events that it
+            [includes](../recipes/add-a-read-model.md#during-the-deploy).
+            Remedy: Finish the rollout, and let running rebuilds end."""),
+    REBUILD_FAILING(Rule.VARIES, """
+            A rebuild fails and retries. It is an error if the reset or backfill is stuck.
+            Remedy: Fix the cause, give up the event that it names, or run `fanout rebuild --cancel CHILD`. A
+            [failing reset](rebuild.md#when-the-reset-fails) stops delivery, and cancelling it omits the parked events."""),
+    REBUILD_STALLED(Rule.RUNTIME_WARNING, """
+            Comparing or dropping a generation has failed or hung for a minute, or the child's delay was shortened
+            during a blue/green rebuild.
+            Remedy: See the owner's log or thread dump. After a change of delay, cancel the rebuild and start it
+            again."""),
+    REBUILD_INCOMPLETE(Rule.RUNTIME_WARNING, """
+            A store may lack [pruned data](history.md#rebuild-after-latest), events that went to other streams, or
+            events from before a `fromHistory` child accepted them. The subject is `CHILD`, or `CHILD@N` for a later generation.
+            Remedy: If events were pruned, [import your current rows](../recipes/add-a-read-model.md#if-the-history-is-pruned), and then
+            run `fanout resolve rebuild_incomplete CHILD`. Otherwise [include any such streams](../recipes/add-a-read-model.md), and
+            rebuild. If no release needs the events, only resolve it."""),
+    SWITCH_BLOCKED(Rule.RUNTIME_WARNING, """
+            The old generation keeps serving, because a blue/green switch would lose events or their effects.
+            Remedy: [Requeue, cancel or force the switch](rebuild.md#when-the-switch-is-blocked)."""),
+    DEAD_QUEUE_ITEMS(Rule.ERROR_BUT_HEALTHY, """
+            Items are dead because their handler failed, or are requeued and have not succeeded yet.
+            Remedy: Run `fanout queue dead`, fix the cause, and requeue or discard."""),
+    UNCONSUMED_QUEUE(Rule.RUNTIME_WARNING, """
+            Items accumulate, because an instance has had no consumer for 5 minutes.
+            Remedy: Start the consumer, or remove the instance."""),
+    QUEUE_LATE(Rule.ADVICE, """
+            Items wait for over 30 seconds, because the consumer's handler is busy. That is normal for a queue of long
+            jobs. The problem gives the time per call.
+            Remedy: If the items should arrive sooner, raise the consumer's `concurrency` and the instance's `inFlight`
+            as the problem says."""),
+    QUEUE_ITEMS_STALLED(Rule.RUNTIME_WARNING, """
+            An item keeps returning: it was delivered three times, and is 30 s old with a failure or 5 minutes old
+            without one.
+            Remedy: Fix the cause, or return `Outcome.park`."""),
+    QUEUE_INSTANCES_FAILING(Rule.RUNTIME_WARNING, """
+            Every call for some instances has failed for 30 s, as when their endpoints are down. The other instances
+            continue.
+            Remedy: Run `fanout queue failing QUEUE`. The retries are automatic; pause or remove an instance that stays down.
+            If each instance is one target, declare `backOffByInstance` to call it less often."""),
+    QUEUE_HANDLER_HANGING(Rule.RUNTIME_WARNING, """
+            A handler call has run for 5 min and for longer than its lease.
+            Remedy: Take a thread dump, or raise the lease."""),
+    QUEUE_FILTER_FAILING(Rule.ERROR_BUT_HEALTHY, """
+            An instance lacks events, because its filter function fails.
+            Remedy: Fix the function, and requeue what it parked."""),
+    QUEUE_LOST_RECORDS(Rule.ERROR_BUT_HEALTHY, """
+            An instance missed events, because they expired under `dropBehind` before it read them.
+            Remedy: Repair what its consumer missed. Then run `fanout resolve queue_lost_records QUEUE`."""),
+    IGNORED_TENANT(Rule.ERROR_BUT_HEALTHY, """
+            A `@FanoutConsumer` without `tenant` missed another tenant's event, because it shares its queue or does not declare it.
+            Or items wait in a tenant's own instance, which no running node declares.
+            Remedy: Give the bean a queue of its own and set `stream`, or set `tenant` to `"default"`. For a tenant's own instance,
+            start its consumer, or deploy once with `ALL_TENANTS`."""),
+    ITEMS_SKIPPED(Rule.ERROR_BUT_HEALTHY, """
+            A consumer of `ALL_INSTANCES` skipped items without a method.
+            Remedy: Add the method and enqueue the events again, or narrow the instances' filters. Then run `fanout
+            resolve`."""),
+    TIMER_REFUSED(Rule.ERROR_BUT_HEALTHY, """
+            A [timer](timers.md)'s append fails, for example because its stream was deleted. The timer is retried
+            with `retryBackoff`, and blocks no other. The status lists the oldest 20.
+            Remedy: Fix the cause, or run `fanout cancel-timer KEY`."""),
+    TIMER_DROPPED(Rule.ADVICE, """
+            A timer of a deleted entity was dropped in the last day. The status shows the last one of each entity
+            type, and the log names all.
+            Remedy: Cancel an entity's timers when you delete it. Then run `fanout resolve`."""),
+    TIMER_SKIPPED(Rule.RUNTIME_WARNING, """
+            A rebuild ignored a `schedule` or `cancel` of a child that may have missed events: it started late,
+            needed a rebuild, had discarded events, was switched with parked ones, or had a narrower filter. The subject is the child,
+            and the warning does not expire.
+            Remedy: Schedule and cancel the timers from your own data, then call `fanout.resolve(kind, subject)`.
+            Or rebuild with [`SIDE_EFFECTS`](rebuild.md#side-effects), which also repeats emails and sets fired or
+            cancelled timers again."""),
+    TIMERS_OVERDUE(Rule.ERROR, """
+            A timer has not fired although it has been due for a minute.
+            Remedy: Start a node, let it work off its backlog, or end the transaction that locks the timer or its
+            entity."""),
+    SUBSCRIPTION_STALE(Rule.ERROR, """
+            A process may serve stale data, because its [subscriptions](subscriptions.md) are behind by
+            `LagLimits.late` (30 seconds).
+            Remedy: Check its log and its database connection."""),
+    SUBSCRIBER_SLOW(Rule.RUNTIME_WARNING, """
+            One subscriber is behind by `LagLimits.late`, because its calls block or are slow.
+            Remedy: Take a thread dump. Give writes to clients a timeout."""),
+    SUBSCRIBER_FAILING(Rule.RUNTIME_WARNING, """
+            A subscriber threw or met an unreadable event in the last minute, and received a gap.
+            Remedy: Fix the cause, which that process has logged."""),
+    AUDIT_FINDINGS(Rule.ERROR, """
+            The store has missing, different or excess entries, as after a manual edit or a forgotten `append`.
+            Remedy: [List them, find the cause and repair](audit.md#results)."""),
+    AUDIT_FAILING(Rule.WARNING_BUT_UNHEALTHY, """
+            The source or store cannot be read, or no entry's expected content is known.
+            Remedy: Fix the source or the connection. The audit retries."""),
+    AUDIT_STOPPED(Rule.WARNING_BUT_UNHEALTHY, """
+            The store is unchecked, because no node has run the audit for a minute.
+            Remedy: Start a node. For an obsolete audit, run `fanout audit remove NAME` or `audits().remove(name)`."""),
+    AUDIT_OVERDUE(Rule.WARNING_BUT_UNHEALTHY, """
+            The last complete pass is too old, because the audit is slow or waits.
+            Remedy: Raise `rowsPerSecond` or `overdueAfter`. If the audit waits, attach the child or finish its
+            rebuild."""),
+    AUDIT_REPAIR_REFUSED(Rule.ERROR, """
+            Findings remain, because the repair exceeded its cap, the source was empty, or an entry could not be
+            written safely.
+            Remedy: Correct the cause, and check the expected values. Then repair with a sufficient `--max`, or
+            correct the store yourself."""),
+    AUDIT_INCOMPLETE(Rule.RUNTIME_WARNING, """
+            The last pass skipped over a tenth of the entries.
+            Remedy: Check that the child runs without parked entities, the history keeps the newest events, and a
+            row always gives the same content."""),
+    AUDIT_PARTIAL(Rule.ADVICE, """
+            The store hides some faults from the audit, and names them in `limitations()`.
+            Remedy: Remove the limitation, or set `allowPartial`."""),
+    DOCUMENT_TRIGGER(Rule.ERROR, """
+            Documents can be stale, because triggers are missing, disabled or outdated, or their owner lacks
+            privileges.
+            Remedy: [Install](document-triggers.md#triggers) them with the SQL from `Documents.triggerSql`, enable them, or
+            make the owner an appender. A refresh follows."""),
+    DOCUMENT_LEFTOVER(Rule.ADVICE, """
+            A table has triggers that the definition no longer needs. The warning is withheld while another version
+            is known to run. A node's version is known once it has run the resolver or the refresher; with other
+            nodes, the warning waits for an hour after the last start and names them.
+            Remedy: Run the `drop function … cascade` that it gives, unless a named node, a planned deploy or a
+            rollback needs the triggers."""),
+    DOCUMENT_DEFINITION(Rule.ERROR, """
+            The definition no longer fits the database, or a [policy](document-triggers.md#row-level-security) or missing
+            privilege stops loading.
+            Remedy: Correct the definition, the tables or the role."""),
+    DOCUMENT_FAILED(Rule.ERROR, """
+            A document is too large or too slow, has a duplicate id, or makes the query fail. It keeps its previous
+            content, and the others continue.
+            Remedy: Correct the rows or the query. fanout retries on its next change, and every 5 seconds to 20
+            minutes. `fanout documents refresh NAME ID...` retries at once."""),
+    DOCUMENT_DELETIONS(Rule.ERROR, """
+            A refresh would delete many documents. It holds them back, because the query may be wrong.
+            Remedy: Correct the query, or run `fanout documents confirm-deletions NAME`."""),
+    DOCUMENT_REFRESH(Rule.ERROR, """
+            A refresh cannot list its ids. After a `statement_timeout`, it tries again with ten minutes.
+            Remedy: Correct the query or the rows, or cancel the refresh."""),
+    DOCUMENT_LOOKUP(Rule.ADVICE, """
+            Each change scans a table, because a lookup has no index.
+            Remedy: Create the index. For a derived lookup, the problem gives the statement."""),
+    DOCUMENT_SCAN(Rule.ADVICE, """
+            Each change reads 10,000 rows or more of one table, to [load a document](documents.md#limits) or in a lookup.
+            Remedy: Create the index that the problem gives, or replace a grouped subquery with a lateral one."""),
+    DOCUMENT_QUERY(Rule.ADVICE, """
+            A subquery has a clause such as `LIMIT` that may span documents, or the query reads a table
+            [recursively](document-triggers.md#trees) and its lookup does not.
+            Remedy: Check that your lookups find all that a change affects."""),
+    DOCUMENT_VERSION(Rule.ADVICE, """
+            The server is [newer than this release knows](document-triggers.md#what-fanout-can-derive), so only the sweep
+            checks the derived lookups.
+            Remedy: Upgrade fanout."""),
+    DOCUMENT_FUNCTION(Rule.ADVICE, """
+            Documents can be stale, because the query calls a function that may read other tables.
+            Remedy: Watch those tables, and name the function in `unwatched`."""),
+    DOCUMENT_POLICY(Rule.ADVICE, """
+            A table has [row-level security](document-triggers.md#row-level-security), which can hide rows from a query, a
+            lookup or a loader.
+            Remedy: Check that the role sees every row to publish; if not, give it `BYPASSRLS` or a policy
+            `using (true)`. Only then call `allowRowSecurity()`, because a hidden row then counts as deleted, and its
+            document is deleted from the stores."""),
+    DOCUMENT_DRIFT(Rule.RUNTIME_WARNING, """
+            The [sweep](document-refresh.md#the-sweep) found a difference that no recorded change explains. The warning
+            ends after ten minutes and one pass without another.
+            Remedy: Look for writes under `session_replication_role = replica`, a table that is not watched, a
+            missing event, or an aggregate without `order by`."""),
+    DOCUMENT_UNSTABLE(Rule.ADVICE, """
+            A document differs from one load to the next, so the sweep does not publish it.
+            Remedy: Remove the current time and random values from the content, and order each aggregate."""),
+    DOCUMENT_CLOCK(Rule.ADVICE, """
+            The query reads the clock, which only the sweep follows.
+            Remedy: Store the timestamp and compare it when you read, or accept the delay with `unwatched("now")`."""),
+    DOCUMENT_SWEEP(Rule.ADVICE, """
+            The sweep has failed three times in a row, for example because a table is locked or listing ids takes over
+            20 seconds.
+            Remedy: For a lock, wait for the transaction that holds it, or end it. Otherwise correct the query or the
+            rows, or index the id."""),
+    DOCUMENT_CHILD(Rule.ADVICE_AS_ERROR, """
+            A child [lacks the documents](documents.md#add-or-filter-a-child) from before it was attached.
+            Remedy: Rebuild it, call `republish()`, or name it in `partialChildren`."""),
+    DOCUMENT_FILTER(Rule.ADVICE, """
+            A store can keep a stale document, because the child's filter can reject its update or deletion.
+            Remedy: Move the condition into the query or the projection and rebuild, or name the child in
+            `partialChildren`."""),
+    DOCUMENT_ORPHANED(Rule.RUNTIME_WARNING, """
+            Triggers have recorded changes for over a minute, and `NAME.resolver` is not attached.
+            Remedy: Start an application that declares the documents. If they were removed, drop their trigger
+            functions with `cascade`, and delete their rows from `document_change`."""),
+    DOCUMENT_BACKLOG(Rule.RUNTIME_WARNING, """
+            A large change is unfinished after five minutes.
+            Remedy: Check that the child `NAME.refresher` runs."""),
+    MAPPING_CHANGED(Rule.ADVICE, """
+            A search index keeps its old mapping and settings, although the sink declares others.
+            Remedy: If the server refuses them, correct them. Then run [`fanout rebuild CHILD
+            --beside`](opensearch.md#rebuild-and-verify)."""),
+    FOREIGN_INDEX(Rule.ADVICE, """
+            Another database or a test [created the search index, or writes to it](opensearch.md#environments-and-tests).
+            That is normal for shards, and after you move or recreate the database.
+            Remedy: Give each environment its own `fanout.index-prefix`. If the index belongs to this database alone, run
+            `fanout rebuild CHILD --beside --force`."""),
+    METADATA_SEARCHED(Rule.ADVICE, """
+            A search that names no field also matches the entity type and the tenant in the field `fanout`.
+            Remedy: Run `fanout rebuild CHILD --beside`, or [set the default fields](opensearch.md#search-without-fields)."""),
+    KEYWORDS_SEARCHED(Rule.ADVICE, """
+            A `phrase_prefix` search that names no field fails on a keyword field.
+            Remedy: Set `lenient` in the query, or [change the default fields](opensearch.md#search-without-fields)."""),
+    KAFKA_PARTITIONS_ADDED(Rule.VARIES, """
+            A compacted topic keeps deleted payloads, because added partitions have moved its keys. It is only a
+            warning if the sink cannot check the topic.
+            Remedy: [Move to a new topic](kafka.md#do-not-add-partitions-to-a-compacted-topic)."""),
+    KAFKA_KEY_CHANGED(Rule.ERROR, """
+            A compacted topic keeps outdated records, because the sink no longer uses their keys.
+            Remedy: [Move to a new topic](kafka.md#do-not-add-partitions-to-a-compacted-topic)."""),
+    KAFKA_KEY_SHARED(Rule.VARIES, """
+            Compaction can drop an entity's record, because entities share a key. It is only a warning if the sink
+            cannot check the topic.
+            Remedy: Give each entity its own key or turn compaction off, then rebuild."""),
+    RABBITMQ_TLS_UNVERIFIED(Rule.ADVICE, """
+            The sink's TLS connection does not verify the host name, and may trust any certificate.
+            Remedy: [Verify the certificate and the host name](rabbitmq.md#tls-and-credentials)."""),
+    FILTER_ROLLOUT(Rule.ERROR_BUT_HEALTHY, """
+            A child has parked events that only [a rolled-back release accepts](changing-streams.md#roll-back-a-filter), or it
+            has filtered those of a second service that used its name.
+            Remedy: Deploy a release that accepts them, and fanout requeues them. `fanout resolve` drops them."""),
+    NAME_CONFLICT(Rule.ERROR_BUT_HEALTHY, """
+            Running processes declare [different handlers with one name](changing-streams.md#use-a-name-in-one-service).
+            Remedy: Rename the handler that was added last, or finish the rollout."""),
+    HANDLER_DETACHED(Rule.ADVICE_AS_ERROR, """
+            A running process declares a `@FanoutHandler` that was detached or renamed.
+            Remedy: Call `children().attach(name)` in that process, or rename or remove the handler."""),
+    EVENTS_NOT_ROUTED(Rule.ADVICE_AS_ERROR, """
+            A `@FanoutHandler` or a stream has missed events that went [only to other
+            streams](changing-streams.md#add-or-remove-an-entity-type).
+            Remedy: Declare the stream in the publisher, or let it include the others. If you intend this, set the
+            handler's `stream`, or append with `publish(..)`. Then run `fanout resolve`. A stream's report returns only
+            for another entity type or a new child."""),
+    ITEMS_UNHANDLED(Rule.ERROR_BUT_HEALTHY, """
+            In the last day, items became dead because no running release handles their types.
+            Remedy: Deploy the handler and requeue, unless you removed it on purpose. Then run `fanout resolve`."""),
+    INSTANCE_FILTER_NARROWED(Rule.RUNTIME_WARNING, """
+            Another process narrowed a declared instance's filter for a while.
+            Remedy: Check for missed events. Upgrade all processes, and do not `register` a declared instance. Then
+            run `fanout resolve`."""),
+    HISTORY_NOT_PRUNED(Rule.RUNTIME_WARNING, """
+            The history grows, because expired entities wait for an index.
+            Remedy: Create the index that the problem names.""");
+
+    /** The cause of {@link #UNOWNED} for a child that may be obsolete. */
+    public static final String UNDECLARED = "no running node declares this child";
+
+    /** The validity of a report that only a repair or an operator ends. */
+    public static final Duration UNTIL_RESOLVED = Duration.ofDays(36_500);
+
+    /** The severity that operators see, and the severity that health probes count. */
+    private enum Rule {
+        /** A correct application can have it merely because of what it declares, so no probe counts it. */
+        ADVICE(Severity.WARNING, Severity.WARNING),
+        /** Advice that means missing data unless the application intends it. */
+        ADVICE_AS_ERROR(Severity.ERROR, Severity.WARNING),
+        /** Something has gone wrong or is under way at run time. {@code fanout status} exits with 1. */
+        RUNTIME_WARNING(Severity.WARNING, Severity.WARNING),
+        ERROR(Severity.ERROR, Severity.ERROR),
+        ERROR_BUT_HEALTHY(Severity.ERROR, Severity.WARNING),
+        WARNING_BUT_UNHEALTHY(Severity.WARNING, Severity.ERROR),
+        /** A warning that becomes an error once the reporter knows that data is affected. */
+        VARIES(Severity.WARNING, Severity.WARNING),
+        /** The same, but always a warning for probes. */
+        VARIES_BUT_HEALTHY(Severity.WARNING, Severity.WARNING);
+
+        private final Severity shown;
+        private final Severity health;
+
+        Rule(Severity shown, Severity health) {
+            this.shown = shown;
+            this.health = health;
+        }
+    }
+
+    private static final Map<String, ProblemKind> BY_ID =
+            Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(ProblemKind::id, kind -> kind));
+
+    /** Only the inspector finds these. A report with such a name is the application's own, and keeps its severity. */
+    private static final Set<ProblemKind> NEVER_REPORTED = EnumSet.of(
+            LOST_RECORDS,
+            NEEDS_REBUILD,
+            PARKED_EVENTS,
+            DEAD_QUEUE_ITEMS,
+            QUEUE_LOST_RECORDS,
+            QUEUE_FILTER_FAILING,
+            RETENTION_NEAR);
+
+    /** The kinds that a search sink reports for its serving index. A rebuild ends them. */
+    public static final Set<ProblemKind> OF_INDEX =
+            Set.of(MAPPING_CHANGED, FOREIGN_INDEX, METADATA_SEARCHED, KEYWORDS_SEARCHED);
+
+    private final String id = name().toLowerCase(Locale.ROOT);
+    private final Rule rule;
+    private final String description;
+
+    ProblemKind(Rule rule, String description) {
+        this.rule = rule;
+        this.description = description;
+    }
+
+    /** Returns the kind with an id, or empty for an application's own kind. */
+    public static Optional<ProblemKind> of(String id) {
+        return Optional.ofNullable(BY_ID.get(id));
+    }
+
+    /** Returns a stored report with the severity that operators see. The inverse of {@link #healthSeverity}. */
+    public static Problem classify(Problem report) {
+        return storedDifferently(report)
+                .map(kind -> kind.problem(report.subject(), report.summary(), report.cause(), report.remedy()))
+                .orElse(report);
+    }
+
+    /**
+     * Returns the severity that health probes count for a report. The database MUST store this one, because a node of
+     * an earlier release is unhealthy exactly while it reads a stored error.
+     */
+    public static Severity healthSeverity(Problem report) {
+        return storedDifferently(report).map(kind -> kind.rule.health).orElse(report.severity());
+    }
+
+    /** Returns the severity that probes count for a problem that the inspector found. */
+    public static Severity probeSeverity(Problem found) {
+        return of(found.kind())
+                .filter(NEVER_REPORTED::contains)
+                .map(kind -> kind.rule.health)
+                .orElse(healthSeverity(found));
+    }
+
+    /** Returns whether a problem is advice. An error that the application reports under such a name is not. */
+    public static boolean isAdvice(Problem problem) {
+        return of(problem.kind())
+                .filter(kind -> kind.rule == Rule.ADVICE || kind.rule == Rule.ADVICE_AS_ERROR)
+                .filter(kind -> healthSeverity(problem) == Severity.WARNING)
+                .isPresent();
+    }
+
+    private static Optional<ProblemKind> storedDifferently(Problem report) {
+        return of(report.kind()).filter(kind -> kind.rule.shown != kind.rule.health && !NEVER_REPORTED.contains(kind));
+    }
+
+    /** Returns the value of {@link Problem#kind()}. */
+    public String id() {
+        return id;
+    }
+
+    public boolean is(Problem problem) {
+        return id.equals(problem.kind());
+    }
+
+    /** Returns whether a problem says that a child's deliveries fail, for whatever cause. */
+    public static boolean isFailing(Problem problem) {
+        return STORE_DOWN.is(problem) || HANDLER_FAILING.is(problem);
+    }
+
+    /** Returns the severity, or the lower one if it varies. */
+    public Severity severity() {
+        return rule.shown;
+    }
+
+    /** Returns the severity, given whether data is known to be stuck or wrong. Most kinds have only one. */
+    public Severity severity(boolean affectsData) {
+        return (rule == Rule.VARIES || rule == Rule.VARIES_BUT_HEALTHY) && affectsData ? Severity.ERROR : rule.shown;
+    }
+
+    /** Returns what an operator sees, why, and the general remedy. A problem's own remedy also names its subject. */
+    public String description() {
+        return description;
+    }
+
+    /** Returns whether no node declares a problem's child. Only then may a remedy suggest detaching it. */
+    public static boolean isUndeclared(Problem problem) {
+        return UNOWNED.is(problem) && problem.cause().equals(UNDECLARED);
+    }
+
+    public Problem problem(String subject, String cause, String remedy) {
+        return problem(false, subject, cause, remedy);
+    }
+
+    public Problem problem(String subject, String summary, String cause, String remedy) {
+        return problem(false, subject, summary, cause, remedy);
+    }
+
+    public Problem problem(boolean affectsData, String subject, String cause, String remedy) {
+        return new Problem(id, subject, severity(affectsData), cause, remedy);
+    }
+
+    public Problem problem(boolean affectsData, String subject, String summary, String cause, String remedy) {
+        return new Problem(id, subject, severity(affectsData), summary, cause, remedy);
+    }
+}

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.problem;
+
+import dev.fanout.Status.Problem;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Layout.Rebuilding;
+import dev.fanout.internal.store.StoredCauses;
+import java.util.Optional;
+
+/**
+ * Describes the problems that a store derives from its attachments and rebuilds. They are derived, not reported, so that
+ * they last exactly as long as their cause: while no node runs, and across a rename or a switch.
+ */
+public final class RebuildProblems {
+
+    /** Starts the cause of a blocked switch that cannot be forced. */
+    public static final String WRONG_GENERATION = StoredCauses.WRONG_GENERATION;
+
+    /** The damage of cancelling a rebuild in place, even before its reset: the start has discarded the child's progress. */
+    public static final String AFTER_CANCEL = "until another rebuild ends, the store lacks any events that were parked,"
+            + " and may hold recent events twice";
+
+    private RebuildProblems() {}
+
+    /** Returns the problem of an attachment whose derived store has changed its id. */
+    public static Problem storeEmptied(String attachment) {
+        // Readers do not use a generation before its switch.
+        boolean serving = !attachment.contains("@");
+        String child = attachment.replaceFirst("@.*", "");
+        return ProblemKind.STORE_EMPTIED.problem(
+                serving,
+                attachment,
+                "the derived store was emptied, recreated or replaced, so it lacks events that were applied",
+                serving
+                        ? "Run `fanout rebuild " + child + "`. After a running rebuild in place, run it again."
+                        : "Run `fanout rebuild --cancel " + child + "`, and start the rebuild again.");
+    }
+
+    /** Returns the problem of a rebuild in place that cannot empty the derived store. */
+    public static Problem resetFailing(String child, String cause) {
+        return ProblemKind.REBUILD_FAILING.problem(
+                true,
+                child,
+                "the rebuild of " + child + " is failing, and delivery has stopped",
+                cause,
+                "Fix the cause, or deploy a corrected reset(); the rebuild retries by itself, and delivery resumes."
+                        + " Events that were parked are no longer listed: the rebuild delivers them from the history,"
+                        + " with replayed() true unless it repeats side effects. `fanout rebuild --cancel " + child
+                        + "` resumes delivery at once, but " + AFTER_CANCEL + ".");
+    }
+
+    /** Returns the problem of a blue/green rebuild that does not switch. */
+    public static Problem switchBlocked(String child, String cause) {
+        return ProblemKind.SWITCH_BLOCKED.problem(
+                child,
+                cause,
+                cause.startsWith(WRONG_GENERATION)
+                        ? "Let a running deploy finish. If this remains, run `fanout rebuild --cancel " + child
+                                + "`, and start the rebuild again."
+                        : "Fix the cause and requeue the parked entities, cancel the rebuild with `fanout rebuild --cancel "
+                                + child + "`, or force the switch with `fanout rebuild --force-switch " + child + "`.");
+    }
+
+    /**
+     * Explains why a blue/green rebuild must not switch. The causes that a requeue cannot remove come first.
+     *
+     * @param missed whether the new generation has missed records, or its store was emptied
+     * @param discarded whether it has discarded an event that the serving generation has applied
+     * @param parked whether it has parked such an event
+     * @param effects whether the serving generation has parked events that may append or set timers, and the new one has not
+     * @return the reason; empty if the rebuild may switch
+     */
+    public static Optional<String> switchBlocker(
+            Rebuilding rebuild, boolean missed, boolean discarded, boolean parked, boolean effects) {
+        String start = "not switching: " + Attachment.copyOf(rebuild.child(), rebuild.generation());
+        if (missed) {
+            return Optional.of(start + " has lost events, because retention removed them or its store was emptied,"
+                    + " or another release's filter rejected them");
+        }
+        if (discarded) {
+            return Optional.of(start + " has discarded events that the serving generation has applied");
+        }
+        if (parked) {
+            return Optional.of(start + " has parked events that the serving generation has applied");
+        }
+        return effects
+                ? Optional.of(
+                        start + " has replayed events that " + rebuild.child()
+                                + " has parked, and a replay appends nothing, and neither"
+                                + " schedules nor cancels timers: requeue or discard them, or force the switch if they do none of that")
+                : Optional.empty();
+    }
+}

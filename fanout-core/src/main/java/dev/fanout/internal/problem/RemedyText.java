@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.problem;
+
+import dev.fanout.EntityRef;
+import dev.fanout.internal.store.InclusionRules;
+import dev.fanout.internal.store.Inclusions;
+import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Store;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+
+/** Formats the values in a remedy, so that its commands and declarations work as printed. */
+public final class RemedyText {
+
+    private RemedyText() {}
+
+    /** Quotes a word for bash or zsh. Also escapes a backtick, which would end the command within a remedy. */
+    public static String word(String value) {
+        if (value.matches("[^`\\p{C}\\p{Zl}\\p{Zp}]+")) {
+            return value.matches("[\\w@%+:,./-]+") ? value : "'" + value.replace("'", "'\\''") + "'";
+        }
+        return "$'" + HexFormat.of().withPrefix("\\x").formatHex(value.getBytes(StandardCharsets.UTF_8)) + "'";
+    }
+
+    /** Quotes an argument that may look like an option. No option can follow it. */
+    public static String argument(String value) {
+        return (value.startsWith("-") ? "-- " : "") + word(value);
+    }
+
+    public static String tenantOption(EntityRef entity) {
+        return entity.tenant().equals(EntityRef.DEFAULT_TENANT) ? "" : " --tenant=" + word(entity.tenant());
+    }
+
+    /** Returns the key of a named entry in a properties file. Spring Boot needs brackets around a name with a dot. */
+    public static String property(String prefix, String name) {
+        return prefix + (name.matches("[\\w-]+") ? "." + name : "[" + name.replace(":", "\\:") + "]");
+    }
+
+    /** Returns a clause that says how a stream's children get the events of others, in a way that {@link InclusionRules} accepts. */
+    public static String including(Store<?> store, Layout.Stream own, List<String> others) {
+        Layout layout = store.leases().survey().layout();
+        Map<Integer, List<Integer>> sources = Inclusions.sources(store);
+        List<Layout.Stream> all = layout.streams().stream()
+                .filter(one -> others.contains(one.name())
+                        || Inclusions.roots(own.no(), sources).contains(one.no()))
+                .toList();
+        List<Layout.Stream> hosts =
+                all.stream().filter(one -> sources.containsKey(one.no())).toList();
+        if (hosts.size() > 1
+                || all.stream()
+                        .anyMatch(one ->
+                                one.lane() != own.lane() || layout.feeding(one).isPresent())) {
+            return "import the current state of the entities of the streams " + others + " into stream '" + own.name()
+                    + "', which cannot include them";
+        }
+        // The starter names a default stream after an entity type, and may have to include it for a later handler.
+        boolean mustStaySource = own.entityTypes().contains(own.name())
+                || sources.values().stream().anyMatch(included -> included.contains(own.no()));
+        if (sources.containsKey(own.no()) || (hosts.isEmpty() && !mustStaySource)) {
+            return including(own.name(), others);
+        }
+        List<String> names = all.stream()
+                .filter(one -> !hosts.contains(one))
+                .map(Layout.Stream::name)
+                .sorted()
+                .toList();
+        return (hosts.isEmpty()
+                        ? "declare a new stream with `including(\"" + String.join("\", \"", names)
+                                + "\")` (the Spring Boot"
+                                + " starter does that for a new @FanoutHandler that names no stream)"
+                        : including(hosts.get(0).name(), names))
+                + ", replace the child with one that reads that stream and has a new name, fromHistory and an empty"
+                + " store, but no renamedFrom, and detach the old child";
+    }
+
+    /** Returns a clause that tells the user to let a stream include others. */
+    public static String including(String stream, List<String> sources) {
+        return "add `including(\"" + String.join("\", \"", sources) + "\")` to stream '" + stream
+                + "' (in Spring Boot, add " + String.join(",", sources) + " to " + property("fanout.streams", stream)
+                + ".including)";
+    }
+}

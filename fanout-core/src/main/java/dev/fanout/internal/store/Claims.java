@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.store;
+
+import dev.fanout.Queue.Depth;
+import dev.fanout.Queue.Statistics;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Claims and settles queued items on behalf of consumers. Each call is its own transaction, so no lock is held while a
+ * consumer processes an item. {@code PostgresClaims} describes the protocol.
+ * <p>A claim leases an item. The consumer owns the item until it settles it or another claim finds the lease expired.
+ * After that, every call with the old claim reports it as lost.
+ */
+public interface Claims {
+
+    /**
+     * An instance queue: the items of one subscriber.
+     *
+     * @param no the instance number, never reused
+     * @param tenant the instance's tenant
+     * @param id the instance id
+     */
+    record InstanceQueue(long no, String tenant, String id) {}
+
+    /**
+     * An item that a consumer has claimed.
+     *
+     * @param line the instance number
+     * @param no the item number, which increases within the instance queue
+     * @param attempt the delivery count, including this delivery; distinguishes successive leases
+     * @param entityNo the event's entity number
+     * @param version the event's version
+     * @param asOf a store-defined value that distinguishes this item from one that reuses its number after a crash
+     */
+    record Claim(long line, long no, int attempt, long entityNo, long version, long asOf) {}
+
+    /**
+     * Describes how to extend, release or fail unfinished items.
+     *
+     * @param inFlight whether the consumer keeps the items under a new lease
+     * @param after the length of the new lease, or the delay until the items are due again
+     * @param failed whether the attempt failed
+     * @param attempts the number of failures after which an item is dead; 0 for immediately
+     * @param cause a human-readable reason for the failure
+     */
+    record Holding(
+            boolean inFlight,
+            Duration after,
+            boolean failed,
+            int attempts,
+            @Nullable String cause) {
+
+        /** Sanitizes and truncates the cause for storage. */
+        public Holding {
+            cause = cause == null ? null : Causes.storable(cause);
+        }
+    }
+
+    /**
+     * A dead-lettered item.
+     *
+     * @param claim the item, with its attempt count
+     * @param cause the error of the last attempt
+     * @param diedAt when the item was dead-lettered, by the database clock
+     */
+    record Dead(Claim claim, String cause, Instant diedAt) {}
+
+    /**
+     * Looks up an instance queue.
+     *
+     * @param queue the queue's name
+     * @param tenant the instance's tenant
+     * @param id the instance id
+     * @return the instance queue, or empty if the instance is not registered
+     */
+    Optional<InstanceQueue> line(String queue, String tenant, String id);
+
+    /**
+     * Lists the instance queues that have waiting or in-flight items. Costs one probe for each, so callers should not
+     * run it for every claim.
+     *
+     * @param queue the queue's name
+     * @param after the instance number to start after; 0 for the first page
+     * @param limit the maximum number of instance queues
+     * @return the instance queues, by ascending number
+     */
+    List<InstanceQueue> lines(String queue, long after, int limit);
+
+    /**
+     * Claims items in bulk from instance queues in turn, each in the order of its policy. Skips an instance queue that
+     * another claim is reading, and one that is not <em>plain</em>. An instance queue is not plain if it has items in
+     * flight or in retry backoff, if an earlier claim skipped an item because a previous event of its entity was in
+     * flight, or if it is unordered.
+     *
+     * @param lines distinct instance numbers
+     * @param most the maximum number of items
+     * @param lease the lease duration
+     * @return the items; fewer than requested if instance queues are skipped or empty
+     */
+    List<Claim> claimPlain(List<Long> lines, int most, Duration lease);
+
+    /**
+     * Claims items from instance queues in turn, whatever their state. Items that are due for redelivery come first.
+     * Skips an instance queue that another claim is reading.
+     *
+     * @param lines distinct instance numbers
+     * @param most the maximum number of items
+     * @param lease the lease duration
+     * @param attempts the number of failures after which an item is dead; an expired lease counts as a failure
+     * @return the items
+     */
+    List<Claim> claim(List<Long> lines, int most, Duration lease, int attempts);
+
+    /**
+     * Reads the events of claimed items.
+     *
+     * @param claims items of a single queue
+     * @return the distinct events in any order, with the current incarnation and their tenant sequences
+     */
+    List<LogRecord> events(List<Claim> claims);
+
+    /**
+     * Returns a counter that increases when a claim, or a listing of dead items, finds that events and instance queues
+     * read earlier may be stale, for example after a restore. The engine then invalidates its caches. Does not query
+     * the database.
+     *
+     * @return the counter; always 0 by default, for a store that is never restored
+     */
+    default long generation() {
+        return 0;
+    }
+
+    /**
+     * Durably removes completed items.
+     *
+     * @param claims the items, from any instance queues
+     * @return the claims that the caller no longer owns
+     */
+    List<Claim> acknowledge(List<Claim> claims);
+
+    /**
+     * Extends, releases or fails unfinished items.
+     *
+     * @param claims the items, from any instance queues
+     * @param how the change to apply
+     * @return the claims that the caller no longer owns; their items are unchanged
+     */
+    List<Claim> hold(List<Claim> claims, Holding how);
+
+    /**
+     * Lists the dead items of instances.
+     *
+     * @param lines distinct instance numbers
+     * @param limit the maximum number of items per instance
+     * @return the items; within an instance, the earliest dead-lettered first
+     */
+    List<Dead> dead(Collection<Long> lines, int limit);
+
+    /**
+     * Requeues dead items of an instance and resets their failure counts.
+     *
+     * @param line the instance number
+     * @param items the item numbers; empty for all
+     * @return the number of items requeued
+     */
+    long requeue(long line, Optional<List<Long>> items);
+
+    /**
+     * Counts the waiting items of a tenant's instances. The cost grows with the number of items.
+     *
+     * @param queue the queue's name
+     * @param tenant the tenant
+     * @param id the instance id; empty for all
+     * @param limit the maximum number of instances
+     * @return the counts, sorted by instance id
+     */
+    List<Depth> depths(String queue, String tenant, Optional<String> id, int limit);
+
+    /**
+     * Lists the tenants that have instances of a queue. The default throws {@link UnsupportedOperationException}.
+     *
+     * @param queue the queue's name
+     * @param after the tenant to start after; empty for the first page
+     * @param limit the maximum number of tenants
+     * @return the tenants in ascending order
+     */
+    default List<String> tenants(String queue, String after, int limit) {
+        throw new UnsupportedOperationException(
+                getClass().getName() + " cannot list tenants: implement Claims.tenants");
+    }
+
+    /**
+     * Sums up the items of every queue that is not detached. The default reports no queue.
+     *
+     * @param instances the number of instances per queue that must be examined; the store may skip further ones
+     * @param items the cap on each count
+     * @return the statistics, sorted by queue name
+     */
+    default List<Statistics> statistics(int instances, int items) {
+        return List.of();
+    }
+
+    /**
+     * Deletes dead items, and counts them as discarded. The default throws {@link UnsupportedOperationException}.
+     *
+     * @param items the items as {@link #dead} listed them; one that is no longer dead, or has another attempt count, is kept
+     * @return the number of items deleted
+     */
+    default long discard(List<Claim> items) {
+        throw new UnsupportedOperationException(
+                getClass().getName() + " cannot discard dead items: implement Claims.discard");
+    }
+}

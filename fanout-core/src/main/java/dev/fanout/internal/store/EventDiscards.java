@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.store;
+
+import dev.fanout.EntityRef;
+import dev.fanout.internal.store.Layout.Attachment;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Stores the requests to give up single events. Any process requests, and the partition's owner accepts or removes the
+ * request. An accepted one stays for the attachment's epoch, because a later owner may read the event again.
+ */
+public interface EventDiscards {
+
+    /** A request for the owner of a partition. */
+    record Discard(long entityNo, EntityRef entity, long version, int partition, boolean accepted) {}
+
+    /** Stores a request unless it exists or the entity is unknown, and notifies the nodes. */
+    void request(Attachment attachment, int partition, EntityRef entity, long version);
+
+    /** Returns the open and the accepted requests of the attachment's epoch, by entity number and version. */
+    List<Discard> discards(Attachment attachment);
+
+    /** Returns an instance of a queue that has an event as a waiting, running or dead item, or whose filter holds it back. */
+    Optional<String> instanceHolding(String queue, EntityRef entity, long version);
+
+    /** Accepts a request, and returns whether it is accepted. It is not if it was removed, or the lease is stale. */
+    boolean accept(Lease lease, Attachment attachment, Discard discard);
+
+    /** Removes a request, unless it is accepted. Returns whether it did. */
+    boolean remove(Attachment attachment, Discard discard);
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.store;
+
+import dev.fanout.EntityRef;
+import dev.fanout.internal.store.Lag.Failed;
+import dev.fanout.internal.store.Layout.Attachment;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores the last failure of a partition with its kind and its event. A failure that {@code Lag.failed} stores, as
+ * earlier releases do, replaces it and has no facts.
+ */
+public interface FailureFacts {
+
+    /** What a failure points to. The names are stored. */
+    enum Kind {
+        /** The handler's code or the event. */
+        HANDLER,
+        /** A call that ignores its interrupt. */
+        HANGING,
+        /** The target, or nothing in particular. */
+        OTHER
+    }
+
+    /**
+     * The event whose call failed. A store MUST keep the entity's number instead of its id, which an erasure may remove.
+     *
+     * @param retryIn the time until the partition's next retry; zero if that is due, or the call hangs
+     * @param suspect whether no other entity of the partition fails, and the failure is not expected to end by itself
+     */
+    record FailedEvent(EntityRef entity, String type, long version, Duration retryIn, boolean suspect) {}
+
+    /** A failure with its facts. The event is null if it is unknown or parked, or its entity no longer exists. */
+    record Failure(Failed failed, Kind kind, @Nullable FailedEvent event) {}
+
+    /** Stores at most one failure per partition, and skips those whose attachment no longer exists. */
+    void failed(List<Failure> failures);
+
+    /** Returns the last failures that have facts, by partition. Only the status says whether one is still current. */
+    List<Failure> read(Attachment attachment);
+
+    /** Returns whether the last failure of a partition is a call of this event that did not return. */
+    static boolean hung(Store<?> store, Attachment attachment, EntityRef entity, long version) {
+        return store.extension(FailureFacts.class).stream()
+                .flatMap(facts -> facts.read(attachment).stream())
+                .map(failure -> failure.kind() == Kind.HANGING ? failure.event() : null)
+                .anyMatch(event -> event != null && event.entity().equals(entity) && event.version() == version);
+    }
+}

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.store;
+
+import dev.fanout.DeletionRefusedException;
+import dev.fanout.StartRefusedException;
+import dev.fanout.StreamSpec;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Decides which {@link Inclusions} a store accepts. It judges the stored layout, and so covers other processes' declarations.
+ *
+ * @param sources the stored sources, by stream number
+ */
+public record InclusionRules(Layout layout, Map<Integer, List<Integer>> sources) {
+
+    /** Returns the declared sources that a stored stream lacks, and refuses unknown ones. */
+    public List<Integer> missing(StreamSpec declared) {
+        List<Integer> stored = sources.getOrDefault(number(declared.name()), List.of());
+        return declared.included().stream()
+                .map(name -> layout.stream(name)
+                        .orElseThrow(() -> refused(
+                                declared.name(),
+                                name,
+                                "no such stream is declared or stored; declare it, or correct the name"))
+                        .no())
+                .filter(source -> !stored.contains(source))
+                .sorted()
+                .toList();
+    }
+
+    public int number(String stream) {
+        return layout.stream(stream).orElseThrow().no();
+    }
+
+    /** Refuses the inclusions that a relay cannot serve in one step and in order. */
+    public void check() {
+        sources.forEach((no, included) -> included.forEach(source ->
+                check(layout.stream(no).orElseThrow(), layout.stream(source).orElseThrow())));
+    }
+
+    private void check(Layout.Stream stream, Layout.Stream source) {
+        Optional<Layout.Attachment> link = layout.feeding(stream).or(() -> layout.feeding(source));
+        String reason;
+        List<Integer> further = sources.get(source.no());
+        if (source.no() == stream.no()) {
+            reason = "a stream cannot include itself, and inclusions form no chain or cycle; remove that name";
+        } else if (further != null) {
+            reason = "'" + source.name() + "' includes " + names(further)
+                    + " itself, and inclusions form no chain or cycle; include only streams that include none";
+        } else if (source.lane() != stream.lane()) {
+            reason = "they use the lanes " + stream.lane() + " and " + source.lane()
+                    + ", and only one relay can order their"
+                    + " events; declare the including stream with the lane that all its sources share";
+        } else if (link.isPresent()) {
+            reason = "child '" + link.get().child() + "' publishes to one of them, and neither may have a parent;"
+                    + " include the parent's stream instead, and filter in the projection";
+        } else {
+            return;
+        }
+        throw refused(stream.name(), source.name(), reason);
+    }
+
+    /** Refuses to delete a source. */
+    public void checkDeletion(int stream) {
+        List<Integer> including = sources.keySet().stream()
+                .filter(no -> Inclusions.roots(no, sources).contains(stream) && no != stream)
+                .toList();
+        if (!including.isEmpty()) {
+            throw new DeletionRefusedException(
+                    layout.stream(stream).orElseThrow().name(),
+                    "the streams " + names(including) + " include it; delete those first");
+        }
+    }
+
+    /** Refuses to seal partitions that a child would have to finish before its backfill can start. */
+    public static void checkMayRepartition(Layout layout, Layout.Stream stream) {
+        for (Layout.Attachment child : layout.attachments()) {
+            if (child.stream() == stream.no() && Inclusions.isAwaiting(child)) {
+                throw new IllegalStateException("stream '" + stream.name() + "' cannot be repartitioned while child '"
+                        + child.child() + "' waits for its history: start a node that declares it, or detach it");
+            }
+        }
+    }
+
+    /** Returns the refusal of a rebuild that would miss included events. */
+    public static StartRefusedException notYet(String child) {
+        return new StartRefusedException(
+                "child '" + child + "' cannot replay the history yet: its stream includes others"
+                        + " only once its rebuilds have ended, and the child must"
+                        + " first pass the events from before that. If it is stuck on one of them, declare its"
+                        + " projection under a new child name (without renamedFrom), with fromHistory and a new, empty store."
+                        + " That child gets the whole history as replays. Then detach '" + child + "'");
+    }
+
+    private List<String> names(List<Integer> streams) {
+        return streams.stream()
+                .map(no -> layout.stream(no).orElseThrow().name())
+                .sorted()
+                .toList();
+    }
+
+    private static StartRefusedException refused(String stream, String source, String reason) {
+        return new StartRefusedException("stream '" + stream + "' cannot include '" + source + "': " + reason);
+    }
+}

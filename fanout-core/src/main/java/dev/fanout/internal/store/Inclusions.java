@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.store;
+
+import dev.fanout.internal.store.Layout.Attachment;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Gives a stream the events of the streams that it includes, its <em>sources</em>, and backfills new children.
+ *
+ * <p>Appends and stored events do not change. The relay copies a source's outbox rows into the including stream's log, and the
+ * readers of the history accept the events of all {@linkplain #roots roots}. Opening a store records the declared sources. They
+ * take effect in a transaction that fences the lane's relay, and notes the highest sequence number as the <em>boundary</em>. The
+ * log lacks events up to it, so a rebuild starts only behind them. {@code docs/models/inclusion.py} checks every interleaving.
+ */
+public interface Inclusions {
+
+    /** Starts the epoch of a child that receives nothing until its backfill begins. A stored format. */
+    String AWAITING = AttachmentEpochs.AWAITING;
+
+    /** Starts the epoch that the backfill gives such a child. A stored format. */
+    String BACKFILLED = AttachmentEpochs.HISTORY_BACKFILL;
+
+    /** Reads the sources of each stream that has some, by stream number. They may not be in effect yet. */
+    Map<Integer, List<Integer>> sources();
+
+    /**
+     * Puts the sources into effect that had to wait for a rebuild. Children that have
+     * missed events meanwhile are marked as needing a rebuild.
+     *
+     * @param checked the children to leave unmarked, because the caller checks their {@link Gains}
+     * @return the streams that still wait
+     */
+    Set<Integer> activate(Set<String> checked);
+
+    /**
+     * Starts a rebuild that does not empty the store, unless the attachment was replaced.
+     *
+     * @throws dev.fanout.StartRefusedException if it cannot start yet
+     */
+    void backfill(History.Order order, int attachment);
+
+    /** Returns {@link #sources()}, or none for a store without inclusions. */
+    static Map<Integer, List<Integer>> sources(Store<?> store) {
+        return store.extension(Inclusions.class).map(Inclusions::sources).orElse(Map.of());
+    }
+
+    /** Returns a stream and its sources. An event belongs to the stream if it was appended to any of them. */
+    static Set<Integer> roots(int stream, Map<Integer, List<Integer>> sources) {
+        Set<Integer> roots = new TreeSet<>(sources.getOrDefault(stream, List.of()));
+        roots.add(stream);
+        return roots;
+    }
+
+    static boolean isAwaiting(Attachment child) {
+        return AttachmentEpochs.isAwaiting(child.epoch());
+    }
+
+    static boolean isBackfilled(Attachment child) {
+        return AttachmentEpochs.isHistoryBackfill(child.epoch());
+    }
+
+    /** Returns the epoch of a child that is attached again. Its store keeps what it has received, and a backfill would repeat that. */
+    static String epochAfter(String detachedEpoch, Declaration.Child child) {
+        return AttachmentEpochs.isAwaiting(detachedEpoch)
+                ? child.epoch()
+                : AttachmentEpochs.withoutAwaiting(child.epoch());
+    }
+}

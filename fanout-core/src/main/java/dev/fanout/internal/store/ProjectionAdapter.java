@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.store;
+
+import dev.fanout.Generations;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports the capabilities of a projection that delegates to another object, such as a framework's bean.
+ *
+ * <p>The engine normally reads capabilities from the projection's class: whether it overrides {@code reset}, and whether it
+ * implements {@link Generations}. A wrapper's class says nothing about its delegate, so a wrapper implements this interface in
+ * addition to {@link dev.fanout.Projection} or {@link dev.fanout.TransactionalProjection}.
+ */
+public interface ProjectionAdapter {
+
+    /**
+     * Returns whether {@code reset} empties the derived store.
+     *
+     * @return false to make the engine refuse an in-place rebuild that would have to empty the store
+     */
+    boolean canReset();
+
+    /**
+     * Returns whether the application's object exists, so that {@link #canReset} does not create it.
+     *
+     * @return true by default
+     * @since 0.7.0
+     */
+    default boolean isCreated() {
+        return true;
+    }
+
+    /**
+     * Returns the generations of the derived store. Their projections must be of the same kind as this one.
+     *
+     * @return the generations, an {@link dev.fanout.Inspectable} if they can be compared; null if the store has only one
+     */
+    @Nullable
+    Generations<?> generations();
+}
