@@ -17,7 +17,6 @@ import dev.fanout.internal.admin.StreamDeletion;
 import dev.fanout.internal.admin.TenantEventReader;
 import dev.fanout.internal.admin.TimerScheduler;
 import dev.fanout.internal.append.AppendPlan;
-import dev.fanout.internal.append.BatchOrder;
 import dev.fanout.internal.append.FanoutInterceptorChain;
 import dev.fanout.internal.append.ReplayedAppends;
 import dev.fanout.internal.bridge.Acknowledgements;
@@ -30,10 +29,8 @@ import dev.fanout.internal.lag.RenamedChildProblems;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.internal.runtime.FailureText;
-import dev.fanout.internal.store.AcceptedLosses;
-import dev.fanout.internal.store.Appends.Work;
 import dev.fanout.internal.store.Causes;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -105,7 +102,7 @@ public final class Fanout<T> implements AutoCloseable {
      * @return a new builder
      */
     public static <T> FanoutBuilder<T> builder(Store<T> store) {
-        return new FanoutBuilder<>(Objects.requireNonNull(store, "store"));
+        return new FanoutBuilder<>(Storage.of(Objects.requireNonNull(store, "store")));
     }
 
     /**
@@ -240,7 +237,7 @@ public final class Fanout<T> implements AutoCloseable {
     }
 
     private List<Appended> write(T tx, AppendPlan plan) {
-        List<Appended> appended = plan.appended(BatchOrder.append(engine.store(), tx, plan.appends()));
+        List<Appended> appended = plan.appended(engine.store().appends().append(tx, plan.appends()));
         engine.appended(false);
         return appended;
     }
@@ -553,11 +550,10 @@ public final class Fanout<T> implements AutoCloseable {
      * @throws StoreUnavailableException if the database is unreachable
      */
     public void resolve(String kind, String subject) {
-        Store<T> store = engine.requireOpen();
+        Storage<T> store = engine.requireOpen();
         String name = Causes.storable(Objects.requireNonNull(subject, "subject"));
         ProblemKind.of(Objects.requireNonNull(kind, "kind"))
-                .ifPresent(
-                        known -> store.extension(AcceptedLosses.class).ifPresent(losses -> losses.accept(known, name)));
+                .ifPresent(known -> store.acceptedLosses().accept(known, name));
         if (kind.equals(ProblemKind.FILTER_ROLLOUT.id())) {
             FilterRollout.resolve(store, name);
         }

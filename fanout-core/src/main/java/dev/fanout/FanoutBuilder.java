@@ -5,7 +5,7 @@ import dev.fanout.internal.admin.DefaultRebuilds;
 import dev.fanout.internal.admin.EngineInternals;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.engine.EngineBuilder;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -40,7 +40,7 @@ public final class FanoutBuilder<T> {
     private final EngineBuilder<T> delegate;
     private final AtomicReference<Fanout<T>> built = new AtomicReference<>();
 
-    FanoutBuilder(Store<T> store) {
+    FanoutBuilder(Storage<T> store) {
         this.delegate = new EngineBuilder<>(store);
     }
 

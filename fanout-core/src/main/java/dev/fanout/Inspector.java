@@ -132,7 +132,7 @@ public interface Inspector {
     /** {@return the registered nodes, ordered by name; a node that crashed stays listed until another node removes it} */
     List<NodeStatus> nodes();
 
-    /** {@return the time on the database's clock, which dates parked entities and dead items; empty if the store hides it} */
+    /** {@return the time on the database's clock, which dates parked entities and dead items; never empty} */
     Optional<Instant> databaseTime();
 
     /**

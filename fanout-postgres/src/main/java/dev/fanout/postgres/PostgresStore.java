@@ -4,64 +4,13 @@ package dev.fanout.postgres;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.ChildSpec;
 import dev.fanout.StartRefusedException;
+import dev.fanout.Store;
+import dev.fanout.Work;
 import dev.fanout.internal.bridge.FanoutThread;
-import dev.fanout.internal.store.AcceptedLosses;
-import dev.fanout.internal.store.AddedRoutes;
-import dev.fanout.internal.store.Appends;
-import dev.fanout.internal.store.Attachments;
-import dev.fanout.internal.store.AuditRecords;
-import dev.fanout.internal.store.BoundedUnparking;
-import dev.fanout.internal.store.Claims;
-import dev.fanout.internal.store.CrashNotes;
-import dev.fanout.internal.store.Cursors;
 import dev.fanout.internal.store.Declaration;
-import dev.fanout.internal.store.DeclaredDelays;
-import dev.fanout.internal.store.DocumentOperations;
-import dev.fanout.internal.store.EmptiedSchemas;
-import dev.fanout.internal.store.ErasureEvidence;
-import dev.fanout.internal.store.Erasures;
-import dev.fanout.internal.store.EventAttempts;
-import dev.fanout.internal.store.EventDiscards;
-import dev.fanout.internal.store.Extensions;
-import dev.fanout.internal.store.FailureFacts;
-import dev.fanout.internal.store.FilterHistories;
-import dev.fanout.internal.store.Gains;
-import dev.fanout.internal.store.GateCommits;
-import dev.fanout.internal.store.History;
-import dev.fanout.internal.store.HistoryPolicies;
-import dev.fanout.internal.store.Inclusions;
-import dev.fanout.internal.store.InstanceControls;
-import dev.fanout.internal.store.InstanceProbes;
-import dev.fanout.internal.store.ItemRetries;
-import dev.fanout.internal.store.Lag;
 import dev.fanout.internal.store.Layout;
-import dev.fanout.internal.store.Leases;
-import dev.fanout.internal.store.Log;
-import dev.fanout.internal.store.LogHeads;
-import dev.fanout.internal.store.LogProbes;
-import dev.fanout.internal.store.NodeVersions;
-import dev.fanout.internal.store.Notifications;
-import dev.fanout.internal.store.OrderedBatches;
-import dev.fanout.internal.store.OrderedHistory;
-import dev.fanout.internal.store.Outbox;
-import dev.fanout.internal.store.Parked;
-import dev.fanout.internal.store.ParkedSelections;
-import dev.fanout.internal.store.PendingChanges;
-import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.PoolUsage;
-import dev.fanout.internal.store.Promotions;
-import dev.fanout.internal.store.Queues;
-import dev.fanout.internal.store.RateLimitRecords;
-import dev.fanout.internal.store.RebuildRequests;
-import dev.fanout.internal.store.Repartitioning;
-import dev.fanout.internal.store.Retention;
-import dev.fanout.internal.store.ScheduledRetries;
-import dev.fanout.internal.store.SelectiveClaims;
-import dev.fanout.internal.store.SharedPolls;
-import dev.fanout.internal.store.Store;
-import dev.fanout.internal.store.TableSizes;
-import dev.fanout.internal.store.Tenants;
-import dev.fanout.internal.store.Timers;
+import dev.fanout.internal.store.Lifecycle;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.internal.append.PostgresAppends;
 import dev.fanout.postgres.internal.append.PostgresTimers;
 import dev.fanout.postgres.internal.audit.PostgresAuditRecords;
@@ -148,7 +97,7 @@ import org.jspecify.annotations.Nullable;
  *       lacks fails with SQLState 22P05. Installation refuses encodings without U+00B7, such as LATIN2.
  * </ul>
  */
-public final class PostgresStore implements Store<Connection> {
+public final class PostgresStore extends Store<Connection> {
 
     /** How long closing waits for interrupted or finishing tasks. The engine has already waited for all others. */
     private static final Duration STOP_TIMEOUT = Duration.ofMillis(500);
@@ -166,25 +115,12 @@ public final class PostgresStore implements Store<Connection> {
     private final @Nullable HikariDataSource ownPool;
     private final StoreOpener storeOpener;
     private final boolean forDoctor;
-    private final PostgresAppends appends;
     private final TenantNotifyDebouncer tenantNotifications;
-    private final PostgresOutbox outbox;
-    private final PostgresLog log;
-    private final PostgresTenantEventReader tenants;
-    private final PostgresErasures erasures;
-    private final PostgresRebuildRequests rebuildRequests;
     private final PostgresCursors cursors;
-    private final PostgresParked parked;
-    private final PostgresAttachments attachments;
-    private final PostgresRepartitioning repartitioning;
-    private final PostgresQueueInstances queues;
     private final PostgresClaims claims;
-    private final PostgresRetention retention;
-    private final PostgresLagStore distances;
-    private final PostgresHistoryAndRebuilds history;
     private final PostgresLeases leases;
-    private final PostgresNotifications wakes;
-    private final Extensions extensions;
+    private final PostgresNotifications notifications;
+    private final Storage<Connection> storage;
     private final AtomicBoolean taken = new AtomicBoolean();
     private final @Nullable DeliveryInterceptor interceptor;
     private volatile List<String> transactionalProjections = List.of();
@@ -196,62 +132,54 @@ public final class PostgresStore implements Store<Connection> {
         this.forDoctor = settings.forDoctor;
         this.interceptor = settings.interceptor;
         this.storeOpener = new StoreOpener(storeContext, settings.mode, settings.administrative);
-        this.appends = new PostgresAppends(storeContext);
         this.tenantNotifications = new TenantNotifyDebouncer(storeContext, platform);
-        this.outbox = new PostgresOutbox(storeContext, tenantNotifications);
-        this.log = new PostgresLog(storeContext);
-        this.tenants = new PostgresTenantEventReader(storeContext);
-        this.erasures = new PostgresErasures(storeContext);
-        this.rebuildRequests = new PostgresRebuildRequests(storeContext);
         this.cursors = new PostgresCursors(storeContext, platform, settings.deliveries(), interceptor);
-        this.parked = new PostgresParked(storeContext);
-        this.attachments = new PostgresAttachments(storeContext);
-        this.repartitioning = new PostgresRepartitioning(storeContext);
-        this.queues = new PostgresQueueInstances(storeContext);
         this.claims = new PostgresClaims(storeContext);
-        this.retention = new PostgresRetention(storeContext);
-        this.distances = new PostgresLagStore(storeContext);
-        this.history = new PostgresHistoryAndRebuilds(storeContext);
         this.leases = new PostgresLeases(storeContext);
-        this.wakes = new PostgresNotifications(storeContext, platform::construct);
-        this.extensions = storeContext.extensions();
-        extensions.register(AuditRecords.class, new PostgresAuditRecords(storeContext, platform));
-        extensions.register(BoundedUnparking.class, new PostgresFilterBlockedEntities(storeContext));
-        extensions.register(DeclaredDelays.class, attachments);
-        extensions.register(PendingChanges.class, new PostgresDocumentChanges(storeContext));
-        extensions.register(DocumentOperations.class, new PostgresDocumentOperations(storeContext));
-        extensions.register(EmptiedSchemas.class, new EmptiedSchema(storeContext));
-        extensions.register(ErasureEvidence.class, erasures);
-        extensions.register(FailureFacts.class, new PostgresFailureFacts(storeContext));
-        extensions.register(FilterHistories.class, new PostgresFilterHistories(storeContext));
-        extensions.register(CrashNotes.class, new PostgresCrashNotes(storeContext));
-        extensions.register(EventDiscards.class, new PostgresEventDiscards(storeContext));
-        extensions.register(GateCommits.class, GateCommits.SUPPORTED);
-        extensions.register(HistoryPolicies.class, history);
-        extensions.register(Inclusions.class, new PostgresInclusions(storeContext));
-        extensions.register(Gains.class, new PostgresGains(storeContext));
-        extensions.register(AddedRoutes.class, storeOpener);
-        extensions.register(OrderedHistory.class, new PostgresOrderedHistory(storeContext));
-        extensions.register(AcceptedLosses.class, new PostgresAcceptedLosses(storeContext));
-        extensions.register(InstanceProbes.class, claims);
-        extensions.register(InstanceControls.class, new PostgresInstanceControls(storeContext));
-        extensions.register(SelectiveClaims.class, claims);
-        extensions.register(ItemRetries.class, new PostgresItemRetries(storeContext));
-        extensions.register(LogHeads.class, log);
-        extensions.register(LogProbes.class, new PostgresLogProbes(storeContext));
-        extensions.register(Promotions.class, new PostgresPromotions(storeContext, attachments));
-        extensions.register(NodeVersions.class, leases);
-        extensions.register(ParkedSelections.class, parked);
-        extensions.register(RateLimitRecords.class, new PostgresRateLimits(storeContext));
-        extensions.register(ScheduledRetries.class, parked);
-        extensions.register(EventAttempts.class, new PostgresEventAttempts(storeContext));
-        extensions.register(SharedPolls.class, leases);
-        extensions.register(TableSizes.class, distances);
-        extensions.register(OrderedBatches.class, appends);
-        extensions.register(Timers.class, new PostgresTimers(storeContext, appends));
-        if (ownPool == null) {
-            DirectConnections.usageOf(settings.pool).ifPresent(usage -> extensions.register(PoolUsage.class, usage));
-        }
+        this.notifications = new PostgresNotifications(storeContext, platform::construct);
+        PostgresAppends appends = new PostgresAppends(storeContext);
+        PostgresAttachments attachments = new PostgresAttachments(storeContext);
+        this.storage = new Storage<>(
+                new PostgresLifecycle(),
+                platform,
+                appends,
+                new PostgresTimers(storeContext, appends),
+                new PostgresOutbox(storeContext, tenantNotifications),
+                new PostgresLog(storeContext),
+                new PostgresLogProbes(storeContext),
+                new PostgresTenantEventReader(storeContext),
+                attachments,
+                new PostgresFilterHistories(storeContext),
+                new PostgresInclusions(storeContext),
+                new PostgresRepartitioning(storeContext),
+                cursors,
+                new PostgresParked(storeContext),
+                new PostgresCrashNotes(storeContext),
+                new PostgresEventAttempts(storeContext),
+                new PostgresEventDiscards(storeContext),
+                new PostgresDocumentChanges(storeContext),
+                new PostgresQueueInstances(storeContext),
+                claims,
+                new PostgresInstanceControls(storeContext),
+                new PostgresItemRetries(storeContext),
+                new PostgresFilterBlockedEntities(storeContext),
+                new PostgresRateLimits(storeContext),
+                new PostgresHistoryAndRebuilds(storeContext),
+                new PostgresOrderedHistory(storeContext),
+                new PostgresGains(storeContext),
+                new PostgresRebuildRequests(storeContext),
+                new PostgresAuditRecords(storeContext, platform),
+                new PostgresRetention(storeContext),
+                new PostgresErasures(storeContext),
+                new PostgresLagStore(storeContext),
+                new PostgresFailureFacts(storeContext),
+                new PostgresAcceptedLosses(storeContext),
+                leases,
+                notifications,
+                Optional.of(new PostgresPromotions(storeContext, attachments)),
+                Optional.of(new EmptiedSchema(storeContext)),
+                Optional.of(new PostgresDocumentOperations(storeContext)),
+                ownPool == null ? DirectConnections.usageOf(settings.pool) : Optional.empty());
     }
 
     /**
@@ -363,150 +291,73 @@ public final class PostgresStore implements Store<Connection> {
         return new DdlScript(new SchemaName(Objects.requireNonNull(schema, "schema"))).upgrade(fromVersion);
     }
 
+    /** @hidden */
     @Override
-    public <E> Optional<E> extension(Class<E> type) {
-        return extensions.find(type);
+    protected Storage<Connection> storage() {
+        return storage;
     }
 
-    @Override
-    public Platform platform() {
-        return platform;
-    }
+    private final class PostgresLifecycle implements Lifecycle<Connection> {
 
-    @Override
-    public void take() {
-        if (taken.getAndSet(true)) {
-            throw new StartRefusedException(
-                    "the store already serves an engine, or did, or is closed: make one store for each engine");
-        }
-    }
-
-    @Override
-    public Layout open(Declaration declaration) {
-        transactionalProjections = declaration.children().stream()
-                .filter(child -> child.kind().equalsIgnoreCase(ChildSpec.Kind.TRANSACTIONAL.name()))
-                .map(Declaration.Child::name)
-                .toList();
-        return forDoctor ? storeOpener.openUnchecked(declaration) : storeOpener.open(declaration);
-    }
-
-    @Override
-    public void checkMayRun() {
-        if (interceptor != null && !transactionalProjections.isEmpty()) {
-            interceptor.check(transactionalProjections);
-        }
-        storeOpener.checkMayRun();
-    }
-
-    @Override
-    public void resetProjection(Appends.Work<Connection, ?> reset) throws Exception {
-        cursors.reset(tx -> {
-            if (ownPool != null && !ownPool.getJdbcUrl().matches(".*[?&]socketTimeout=.*")) {
-                // Also covers the commit, which checks deferred constraints. The pool restores its own timeout.
-                tx.setNetworkTimeout(Runnable::run, Math.toIntExact(RESET_TIMEOUT.toMillis()));
+        @Override
+        public void take() {
+            if (taken.getAndSet(true)) {
+                throw new StartRefusedException(
+                        "the store already serves an engine, or did, or is closed: make one store for each engine");
             }
-            return reset.in(tx);
-        });
-    }
-
-    @Override
-    public Appends<Connection> appends() {
-        return appends;
-    }
-
-    @Override
-    public Outbox outbox() {
-        return outbox;
-    }
-
-    @Override
-    public Log log() {
-        return log;
-    }
-
-    @Override
-    public Tenants tenants() {
-        return tenants;
-    }
-
-    @Override
-    public Erasures erasures() {
-        storeOpener.prepareToErase();
-        return erasures;
-    }
-
-    @Override
-    public RebuildRequests rebuildRequests() {
-        return rebuildRequests;
-    }
-
-    @Override
-    public Cursors<Connection> cursors() {
-        return cursors;
-    }
-
-    @Override
-    public Parked parked() {
-        return parked;
-    }
-
-    @Override
-    public Attachments attachments() {
-        return attachments;
-    }
-
-    @Override
-    public Repartitioning repartitioning() {
-        return repartitioning;
-    }
-
-    @Override
-    public Retention retention() {
-        return retention;
-    }
-
-    @Override
-    public Lag lag() {
-        return distances;
-    }
-
-    @Override
-    public Queues queues() {
-        return queues;
-    }
-
-    @Override
-    public Claims claims() {
-        return claims;
-    }
-
-    @Override
-    public History history() {
-        return history;
-    }
-
-    @Override
-    public Leases leases() {
-        return leases;
-    }
-
-    @Override
-    public Notifications notifications() {
-        return wakes;
-    }
-
-    @Override
-    public void close() {
-        taken.set(true);
-        wakes.stop();
-        platform.shutdown(STOP_TIMEOUT);
-        if (tenantNotifications.hasPending()) {
-            runWithStopTimeout(tenantNotifications::flush, "fanout-last-notifications");
         }
-        leases.close();
-        claims.close();
-        if (ownPool != null) {
-            runWithStopTimeout(ownPool::close, "fanout-pool-closer");
+
+        @Override
+        public Layout open(Declaration declaration) {
+            transactionalProjections = declaration.children().stream()
+                    .filter(child -> child.kind().equalsIgnoreCase(ChildSpec.Kind.TRANSACTIONAL.name()))
+                    .map(Declaration.Child::name)
+                    .toList();
+            return forDoctor ? storeOpener.openUnchecked(declaration) : storeOpener.open(declaration);
+        }
+
+        @Override
+        public void checkMayRun() {
+            if (interceptor != null && !transactionalProjections.isEmpty()) {
+                interceptor.check(transactionalProjections);
+            }
+            storeOpener.checkMayRun();
+        }
+
+        @Override
+        public void resetProjection(Work<Connection, ?> reset) throws Exception {
+            cursors.reset(tx -> {
+                if (ownPool != null && !ownPool.getJdbcUrl().matches(".*[?&]socketTimeout=.*")) {
+                    // Also covers the commit, which checks deferred constraints. The pool restores its own timeout.
+                    tx.setNetworkTimeout(Runnable::run, Math.toIntExact(RESET_TIMEOUT.toMillis()));
+                }
+                return reset.in(tx);
+            });
+        }
+
+        @Override
+        public List<AddedRoute> addedRoutes() {
+            return storeOpener.added();
+        }
+
+        @Override
+        public void checkMayErase() {
+            storeOpener.prepareToErase();
+        }
+
+        @Override
+        public void close() {
+            taken.set(true);
+            notifications.stop();
+            platform.shutdown(STOP_TIMEOUT);
+            if (tenantNotifications.hasPending()) {
+                runWithStopTimeout(tenantNotifications::flush, "fanout-last-notifications");
+            }
+            leases.close();
+            claims.close();
+            if (ownPool != null) {
+                runWithStopTimeout(ownPool::close, "fanout-pool-closer");
+            }
         }
     }
 

@@ -4,11 +4,14 @@ package dev.fanout.testkit;
 import dev.fanout.Entity;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.Store;
+import dev.fanout.Work;
 import dev.fanout.internal.store.Appends;
 import dev.fanout.internal.store.Cursors;
 import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.Timers;
-import dev.fanout.testkit.internal.ForwardingStore;
+import dev.fanout.testkit.internal.Parts;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -37,15 +40,21 @@ import java.util.function.Function;
  *
  * @param <T> the application's transaction handle
  */
-public final class AppendRecorder<T> extends ForwardingStore<T> {
+public final class AppendRecorder<T> extends Store<T> {
 
     private final MemoryStore store;
-    private final Appends<T> appends = new Recording();
+    private final Storage<T> storage;
     private final List<EntityRef> entities = Collections.synchronizedList(new ArrayList<>());
 
+    @SuppressWarnings("unchecked") // the parts that take the application's handle are replaced
     private AppendRecorder(MemoryStore store) {
-        super(store);
         this.store = store;
+        Storage<T> parts = Parts.with((Storage<T>) Storage.of(store), Appends.class, new Recording());
+        parts = Parts.with(parts, Timers.class, new RecordingTimers<T>(store));
+        this.storage = Parts.intercept(parts, Cursors.class, call -> {
+            throw new IllegalStateException(
+                    "an append recorder has no children: build the engine without them, or use MemoryStore");
+        });
     }
 
     /**
@@ -94,20 +103,10 @@ public final class AppendRecorder<T> extends ForwardingStore<T> {
         return store.database().timers(tenant);
     }
 
+    /** @hidden */
     @Override
-    public Appends<T> appends() {
-        return appends;
-    }
-
-    @Override
-    public <E> Optional<E> extension(Class<E> type) {
-        return type == Timers.class ? Optional.of(type.cast(new RecordingTimers<T>(store))) : store.extension(type);
-    }
-
-    @Override
-    public Cursors<T> cursors() {
-        throw new IllegalStateException(
-                "an append recorder has no children: build the engine without them, or use MemoryStore");
+    protected Storage<T> storage() {
+        return storage;
     }
 
     /** Appends in its own transactions and ignores the caller's handle. */
@@ -115,7 +114,7 @@ public final class AppendRecorder<T> extends ForwardingStore<T> {
 
         @Override
         public List<Result> append(T tx, List<EntityAppend> batch) {
-            List<Result> results = committed(own -> store.appends().append(own, batch));
+            List<Result> results = committed(own -> Storage.of(store).appends().append(own, batch));
             synchronized (entities) {
                 batch.stream()
                         .map(EntityAppend::entity)
@@ -131,18 +130,28 @@ public final class AppendRecorder<T> extends ForwardingStore<T> {
 
         @Override
         public Optional<Entity> find(T tx, EntityRef entity) {
-            return committed(own -> store.appends().find(own, entity));
+            return committed(own -> Storage.of(store).appends().find(own, entity));
         }
 
         @Override
         public Optional<Layout> layout(T tx) {
-            return committed(own -> store.appends().layout(own));
+            return committed(own -> Storage.of(store).appends().layout(own));
         }
 
         @Override
         public <R> R inTransaction(Work<T, R> work) {
             throw new IllegalStateException(
                     "an append recorder does not create transaction handles: pass the test's own handle to append(tx, ..)");
+        }
+
+        @Override
+        public <R> R inIndependentTransaction(Work<T, R> work) {
+            return inTransaction(work);
+        }
+
+        @Override
+        public void refuseSelfDeadlock(T tx, List<EntityRef> entities) {
+            // Each append commits at once, so no transaction holds a lock.
         }
 
         private <R> R committed(Function<MemoryTransaction, R> work) {

@@ -1,20 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit;
 
-import dev.fanout.internal.store.Appends;
-import dev.fanout.internal.store.Cursors;
-import dev.fanout.internal.store.Frontier;
-import dev.fanout.internal.store.Lease;
+import dev.fanout.Store;
+import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Lifecycle;
 import dev.fanout.internal.store.Notifications;
 import dev.fanout.internal.store.Outbox;
-import dev.fanout.internal.store.SharedPolls;
-import dev.fanout.internal.store.Store;
-import dev.fanout.internal.store.StreamPartition;
-import dev.fanout.testkit.internal.ForwardingStore;
+import dev.fanout.internal.store.Storage;
+import dev.fanout.testkit.internal.Parts;
 import java.time.Duration;
-import java.util.Map;
-import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 
@@ -23,11 +17,9 @@ import java.util.concurrent.CountDownLatch;
  *
  * @param <T> the transaction handle of the store
  */
-public final class FaultyStore<T> extends ForwardingStore<T> {
+public final class FaultyStore<T> extends Store<T> {
 
-    private final Store<T> store;
-    private final Outbox outbox = new StoppableOutbox();
-    private final Notifications wakes = new LossyNotifications();
+    private final Storage<T> storage;
     private volatile boolean losing;
     private volatile PausePoint pausePoint = PausePoint.open();
 
@@ -39,9 +31,25 @@ public final class FaultyStore<T> extends ForwardingStore<T> {
         }
     }
 
-    private FaultyStore(Store<T> store) {
-        super(store);
-        this.store = store;
+    private FaultyStore(Storage<T> store) {
+        Storage<T> faulty = Parts.intercept(store, Outbox.class, "publish", call -> {
+            awaitRelease();
+            return call.proceed();
+        });
+        // An idle relay reaches the pause only if it polls by itself.
+        faulty = Parts.intercept(
+                faulty,
+                Leases.class,
+                "share",
+                call -> pausePoint.release().getCount() > 0 ? Duration.ZERO : call.proceed());
+        faulty = Parts.intercept(faulty, Notifications.class, "listen", call -> {
+            store.notifications().listen(new LossyListener(call.argument(0)));
+            return null;
+        });
+        this.storage = Parts.intercept(faulty, Lifecycle.class, "close", call -> {
+            releaseRelay();
+            return call.proceed();
+        });
     }
 
     /**
@@ -52,7 +60,7 @@ public final class FaultyStore<T> extends ForwardingStore<T> {
      * @return a store with no faults enabled
      */
     public static <T> FaultyStore<T> around(Store<T> store) {
-        return new FaultyStore<>(store);
+        return new FaultyStore<>(Storage.of(store));
     }
 
     /** Drops all subsequent append and publication notifications. */
@@ -81,111 +89,20 @@ public final class FaultyStore<T> extends ForwardingStore<T> {
         pausePoint.release().countDown();
     }
 
+    /** @hidden */
     @Override
-    public void resetProjection(Appends.Work<T, ?> reset) throws Exception {
-        store.resetProjection(reset);
+    protected Storage<T> storage() {
+        return storage;
     }
 
-    @Override
-    public <E> Optional<E> extension(Class<E> type) {
-        return type == SharedPolls.class
-                ? store.extension(SharedPolls.class).map(polls -> type.cast(unlessPaused(polls)))
-                : store.extension(type);
-    }
-
-    /** An idle relay reaches the pause only if it polls by itself. */
-    private SharedPolls unlessPaused(SharedPolls polls) {
-        return poll -> pausePoint.release().getCount() > 0 ? Duration.ZERO : polls.share(poll);
-    }
-
-    @Override
-    public Appends<T> appends() {
-        return store.appends();
-    }
-
-    @Override
-    public Outbox outbox() {
-        return outbox;
-    }
-
-    @Override
-    public Cursors<T> cursors() {
-        return store.cursors();
-    }
-
-    @Override
-    public Notifications notifications() {
-        return wakes;
-    }
-
-    @Override
-    public void close() {
-        releaseRelay();
-        store.close();
-    }
-
-    /** Blocks before each poll while the relay is paused. */
-    private final class StoppableOutbox implements Outbox {
-
-        @Override
-        public Publication publish(Request request) {
-            PausePoint here = pausePoint;
-            here.reached().countDown();
-            try {
-                here.release().await();
-            } catch (InterruptedException closing) {
-                Thread.currentThread().interrupt();
-            }
-            return store.outbox().publish(request);
-        }
-
-        @Override
-        public void keep(Lease lease, int lane, Frontier frontier, Map<StreamPartition, Long> tails) {
-            store.outbox().keep(lease, lane, frontier, tails);
-        }
-
-        @Override
-        public Frontier frontier(int lane) {
-            return store.outbox().frontier(lane);
-        }
-
-        @Override
-        public long waiting(int lane) {
-            return store.outbox().waiting(lane);
-        }
-    }
-
-    /** Wraps each listener so that notifications can be dropped. */
-    private final class LossyNotifications implements Notifications {
-
-        @Override
-        public void listen(Listener listener) {
-            store.notifications().listen(new LossyListener(listener));
-        }
-
-        @Override
-        public void stop() {
-            store.notifications().stop();
-        }
-
-        @Override
-        public void call(Awaited awaited) {
-            store.notifications().call(awaited);
-        }
-
-        @Override
-        public void answer(Awaited awaited) {
-            store.notifications().answer(awaited);
-        }
-
-        @Override
-        public boolean hold(int lane) {
-            return store.notifications().hold(lane);
-        }
-
-        @Override
-        public OptionalLong letGo(int lane) {
-            return store.notifications().letGo(lane);
+    /** Blocks while the relay is paused. */
+    private void awaitRelease() {
+        PausePoint here = pausePoint;
+        here.reached().countDown();
+        try {
+            here.release().await();
+        } catch (InterruptedException closing) {
+            Thread.currentThread().interrupt();
         }
     }
 

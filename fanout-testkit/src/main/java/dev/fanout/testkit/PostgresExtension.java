@@ -4,6 +4,7 @@ package dev.fanout.testkit;
 import dev.fanout.Codec;
 import dev.fanout.Settings;
 import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.internal.ThreadLeakDetector;
 import java.time.Duration;
@@ -64,7 +65,9 @@ public final class PostgresExtension implements BeforeAllCallback, AfterAllCallb
 
     private static void migrate(DataSource dataSource) {
         try (PostgresStore store = PostgresStore.of(dataSource)) {
-            store.open(new Declaration(List.of(), List.of(), Codec.defaultCodec(), Settings.defaults()));
+            Storage.of(store)
+                    .lifecycle()
+                    .open(new Declaration(List.of(), List.of(), Codec.defaultCodec(), Settings.defaults()));
         }
     }
 

@@ -2,6 +2,7 @@
 package dev.fanout.testkit;
 
 import dev.fanout.EntityRef;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.Timers;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -18,7 +19,7 @@ final class RecordingTimers<T> implements Timers<T> {
 
     RecordingTimers(MemoryStore store) {
         this.store = store;
-        this.timers = Timers.of(store).orElseThrow();
+        this.timers = Storage.of(store).timers();
     }
 
     @Override
@@ -63,11 +64,6 @@ final class RecordingTimers<T> implements Timers<T> {
     }
 
     @Override
-    public boolean accepts(Object tx) {
-        return true;
-    }
-
-    @Override
     public void reportSkipped(T tx, String child) {}
 
     @Override
@@ -77,4 +73,14 @@ final class RecordingTimers<T> implements Timers<T> {
 
     @Override
     public void awaitAndFire(Blocked timer, Lock lock, Duration timeout, int limit, long bytes, Firing<T> firing) {}
+
+    @Override
+    public boolean hasParkedCalls(String child) {
+        return timers.hasParkedCalls(child);
+    }
+
+    @Override
+    public boolean isLockConflict(RuntimeException failure) {
+        return false;
+    }
 }

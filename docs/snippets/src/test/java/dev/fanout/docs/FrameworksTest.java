@@ -15,6 +15,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Rebuild;
 import dev.fanout.Settings;
 import dev.fanout.TransactionalProjection;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -189,7 +190,7 @@ class FrameworksTest {
 
     @Test
     void a_reset_may_recover_from_a_failure_and_commit_and_use_autocommit() throws Exception {
-        store.resetProjection(tx -> {
+        Storage.of(store).lifecycle().resetProjection(tx -> {
             try (Statement statement = tx.createStatement()) {
                 assertThat(catchThrowable(() -> statement.execute("truncate missing")))
                         .isInstanceOf(SQLException.class);

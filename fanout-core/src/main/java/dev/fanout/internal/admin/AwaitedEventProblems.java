@@ -7,7 +7,7 @@ import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.FilterHistories;
 import dev.fanout.internal.store.FilterHistories.Rejections;
 import dev.fanout.internal.store.Layout.Attachment;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -19,7 +19,7 @@ final class AwaitedEventProblems {
     private AwaitedEventProblems() {}
 
     /** Returns the problems of a child with parked events, of which the argument has those that assume failures. */
-    static List<Problem> ofChild(Store<?> store, Attachment child, List<Problem> problems) {
+    static List<Problem> ofChild(Storage<?> store, Attachment child, List<Problem> problems) {
         Rejections parked = histories(store).rejections(child);
         List<Problem> all = new ArrayList<>(problems);
         if (parked.failed() == 0 && parked.waiting() + parked.requested() > 0) {
@@ -35,7 +35,7 @@ final class AwaitedEventProblems {
     }
 
     /** Returns the problems of a queue, of which the argument has those that assume failures. */
-    static List<Problem> ofQueue(Store<?> store, Queue.Statistics queue, List<Problem> problems) {
+    static List<Problem> ofQueue(Storage<?> store, Queue.Statistics queue, List<Problem> problems) {
         // Only the instance of the last dead item is probed, so that a health check does not read every instance.
         Queue.Depth last = queue.lastDead();
         FilterHistories histories = histories(store);
@@ -59,8 +59,8 @@ final class AwaitedEventProblems {
         return all;
     }
 
-    private static FilterHistories histories(Store<?> store) {
-        return store.extension(FilterHistories.class).orElseThrow();
+    private static FilterHistories histories(Storage<?> store) {
+        return store.filterHistories();
     }
 
     private static Problem problem(String child, String parked) {

@@ -12,7 +12,7 @@ import dev.fanout.Progress;
 import dev.fanout.VersionConflictException;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.store.Appends;
-import dev.fanout.internal.store.HistoryPolicies;
+import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Platform;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BaselineImport<T> {
 
-    static final String TYPE = HistoryPolicies.BASELINE_TYPE;
+    static final String TYPE = History.BASELINE_TYPE;
     private static final int ROWS = 500;
 
     private final Engine<T> engine;

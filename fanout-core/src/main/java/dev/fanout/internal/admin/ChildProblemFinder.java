@@ -8,7 +8,7 @@ import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Leases.Node;
 import dev.fanout.internal.store.Leases.Survey;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.Announcements;
 import java.util.List;
 import java.util.Optional;
@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /** Explains the status of children. It queries the store only for a child that fails, is late, is incomplete or has parked events. */
 final class ChildProblemFinder {
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Survey survey;
     private final List<Node> live;
     private final HeldLogFinder heldLogs;
@@ -25,7 +25,7 @@ final class ChildProblemFinder {
     private final DeliveryProblemFinder deliveries;
     private final ParkedProblemFinder parked;
 
-    ChildProblemFinder(Store<?> store, Survey survey, List<Node> live, HeldLogFinder heldLogs) {
+    ChildProblemFinder(Storage<?> store, Survey survey, List<Node> live, HeldLogFinder heldLogs) {
         this.store = store;
         this.survey = survey;
         this.live = live;

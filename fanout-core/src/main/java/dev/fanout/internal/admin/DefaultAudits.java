@@ -21,7 +21,7 @@ public final class DefaultAudits implements Audits {
 
     @Override
     public List<Summary> list() {
-        return records().map(AuditRecords::summaries).orElse(List.of());
+        return records().summaries();
     }
 
     @Override
@@ -35,7 +35,7 @@ public final class DefaultAudits implements Audits {
         if (limit < 1) {
             throw new IllegalArgumentException("limit is " + limit + "; use at least 1");
         }
-        return find(name).isEmpty() ? List.of() : records().orElseThrow().findings(name, limit);
+        return find(name).isEmpty() ? List.of() : records().findings(name, limit);
     }
 
     @Override
@@ -53,11 +53,11 @@ public final class DefaultAudits implements Audits {
 
     @Override
     public boolean remove(String name) {
-        return find(name).isPresent() && records().orElseThrow().remove(name);
+        return find(name).isPresent() && records().remove(name);
     }
 
     private long request(String name, int cap) {
-        long pass = find(name).isEmpty() ? 0 : records().orElseThrow().request(name, cap);
+        long pass = find(name).isEmpty() ? 0 : records().request(name, cap);
         if (pass == 0) {
             throw new IllegalArgumentException("there is no audit '" + FanoutException.oneLine(name)
                     + "'; the stored audits are "
@@ -67,7 +67,7 @@ public final class DefaultAudits implements Audits {
         return pass;
     }
 
-    private Optional<AuditRecords> records() {
-        return AuditRecords.of(engine.requireOpen());
+    private AuditRecords records() {
+        return engine.requireOpen().audits();
     }
 }

@@ -18,8 +18,8 @@ import dev.fanout.internal.store.Attachments.Stored;
 import dev.fanout.internal.store.DeclarationChanges;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Parked.Action;
-import dev.fanout.internal.store.ParkedSelections;
 import dev.fanout.internal.topology.ChildValidator;
 import dev.fanout.internal.topology.DeclarationMapper;
 import dev.fanout.internal.topology.StreamTreeValidator;
@@ -86,10 +86,8 @@ public final class DefaultChildren<T> implements Children<T> {
                 engine.services().childRegistry().all(),
                 () -> engine.store().leases().survey().layout());
         engine.engineConfig().childFilter(child);
-        engine.services().rateLimiter().checkSupported(child);
-        ChildValidator.checkStore(child, engine.store());
         AuditDefinition.check(
-                child, engine.engineConfig(), engine.services().childRegistry().all(), engine.store());
+                child, engine.engineConfig(), engine.services().childRegistry().all());
         boolean attached = attachments()
                 .attach(DeclarationMapper.declared(child, engine.store().platform()));
         if (!attached) {
@@ -269,8 +267,7 @@ public final class DefaultChildren<T> implements Children<T> {
         Objects.requireNonNull(until, "until");
         String key = cause == null ? null : causeKey(cause);
         Attachment attachment = attached(child);
-        List<ParkedSelections.Selected> selected =
-                selections().select(attachment, key, null, until, ParkedSelections.UNBOUNDED);
+        List<Parked.Selected> selected = selections().select(attachment, key, null, until, Parked.UNBOUNDED);
         long entities = selections().requestSelected(attachment, selected, Action.REQUEUE);
         engine.changed();
         return entities;
@@ -293,13 +290,8 @@ public final class DefaultChildren<T> implements Children<T> {
         return new ParkedReviews(selections(), attached(child), cause == null ? null : causeKey(cause), entity);
     }
 
-    private ParkedSelections selections() {
-        ParkedSelections selections =
-                engine.store().extension(ParkedSelections.class).orElse(null);
-        if (selections != null) {
-            return selections;
-        }
-        throw new UnsupportedOperationException("this store cannot search or select parked entities");
+    private Parked selections() {
+        return engine.store().parked();
     }
 
     private long requestByCause(String child, String key, Action wish) {

@@ -18,9 +18,6 @@ import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.Leases.Survey;
-import dev.fanout.internal.store.NodeVersions;
-import dev.fanout.internal.store.ParkedSelections;
-import dev.fanout.internal.store.TableSizes;
 import dev.fanout.internal.topology.Announcements;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -85,10 +82,7 @@ public final class DefaultInspector implements Inspector, DeliveryTrace.Source {
     public List<NodeStatus> nodes() {
         Leases leases = engine.requireOpen().leases();
         Survey survey = leases.survey();
-        Map<Long, Integer> versions = engine.requireOpen()
-                .extension(NodeVersions.class)
-                .map(NodeVersions::schemaVersions)
-                .orElse(Map.of());
+        Map<Long, Integer> versions = engine.requireOpen().leases().schemaVersions();
         return survey.nodes().stream()
                 .map(stored -> nodeStatus(stored, survey, versions.get(stored.no())))
                 .sorted(Comparator.comparing(NodeStatus::name).thenComparingLong(NodeStatus::number))
@@ -112,17 +106,12 @@ public final class DefaultInspector implements Inspector, DeliveryTrace.Source {
 
     @Override
     public Optional<Instant> databaseTime() {
-        ParkedSelections selections =
-                engine.requireOpen().extension(ParkedSelections.class).orElse(null);
-        return selections != null ? Optional.of(selections.now()) : Optional.empty();
+        return Optional.of(engine.requireOpen().parked().now());
     }
 
     @Override
     public List<TableSize> tableSizes() {
-        return engine.requireOpen()
-                .extension(TableSizes.class)
-                .map(TableSizes::tableSizes)
-                .orElse(List.of());
+        return engine.requireOpen().lag().tableSizes();
     }
 
     @Override
@@ -132,7 +121,8 @@ public final class DefaultInspector implements Inspector, DeliveryTrace.Source {
 
     @Override
     public List<DocumentStatus> documents() {
-        return DocumentOperations.of(engine.requireOpen())
+        return engine.requireOpen()
+                .documents()
                 .map(DocumentOperations::statuses)
                 .orElse(List.of());
     }
@@ -140,7 +130,8 @@ public final class DefaultInspector implements Inspector, DeliveryTrace.Source {
     @Override
     public List<DocumentWatch> documentWatches(String definition) {
         Objects.requireNonNull(definition, "definition");
-        return DocumentOperations.of(engine.requireOpen())
+        return engine.requireOpen()
+                .documents()
                 .map(stored -> stored.watches(definition))
                 .orElse(List.of());
     }
@@ -164,7 +155,7 @@ public final class DefaultInspector implements Inspector, DeliveryTrace.Source {
         if (limit < 1) {
             throw new IllegalArgumentException("limit " + limit + "; use at least 1");
         }
-        return DocumentOperations.of(engine.requireOpen());
+        return engine.requireOpen().documents();
     }
 
     private static Stream stream(Layout.Stream stored) {
@@ -233,10 +224,7 @@ public final class DefaultInspector implements Inspector, DeliveryTrace.Source {
     public List<FailureFacts.Failure> failures(String child) {
         Optional<Attachment> attachment =
                 engine.requireOpen().leases().survey().layout().attachment(child);
-        return engine.requireOpen()
-                .extension(FailureFacts.class)
-                .flatMap(facts -> attachment.map(facts::read))
-                .orElse(List.of());
+        return attachment.map(engine.requireOpen().failureFacts()::read).orElse(List.of());
     }
 
     @Override

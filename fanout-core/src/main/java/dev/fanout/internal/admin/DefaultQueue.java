@@ -186,11 +186,7 @@ public final class DefaultQueue implements Queue {
         }
 
         private long unparkUntil(Optional<EntityRef> entity, Instant until, long discards) {
-            BoundedUnparking blocks =
-                    engine.requireOpen().extension(BoundedUnparking.class).orElse(null);
-            if (blocks == null) {
-                throw new UnsupportedOperationException("this store cannot select an instance's parked entities");
-            }
+            BoundedUnparking blocks = engine.requireOpen().boundedUnparking();
             long entities = blocks.unparkUntil(name, instance.tenant(), instance.id(), entity, until, discards);
             if (entities == 0) {
                 requireKnown();
@@ -408,10 +404,7 @@ public final class DefaultQueue implements Queue {
     }
 
     private InstanceControls controls() {
-        return engine.requireOpen()
-                .extension(InstanceControls.class)
-                .orElseThrow(() ->
-                        new UnsupportedOperationException("this store cannot pause, retry or describe instances"));
+        return engine.requireOpen().instanceControls();
     }
 
     /** Validates a tenant and an instance id. */

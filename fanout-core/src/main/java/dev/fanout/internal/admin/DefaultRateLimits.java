@@ -30,8 +30,7 @@ public final class DefaultRateLimits implements RateLimits {
 
     @Override
     public List<Limit> list() {
-        return RateLimitRecords.of(engine.requireOpen()).stream()
-                .flatMap(records -> records.list().stream())
+        return engine.requireOpen().rateLimits().list().stream()
                 .sorted(Comparator.comparing(Limit::target, ORDER))
                 .toList();
     }
@@ -82,7 +81,6 @@ public final class DefaultRateLimits implements RateLimits {
     }
 
     private RateLimitRecords records() {
-        return RateLimitRecords.of(engine.requireOpen())
-                .orElseThrow(() -> new UnsupportedOperationException("this store has no rate limits"));
+        return engine.requireOpen().rateLimits();
     }
 }

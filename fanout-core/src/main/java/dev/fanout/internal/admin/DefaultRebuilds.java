@@ -20,12 +20,11 @@ import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.DocumentOperations;
 import dev.fanout.internal.store.History;
-import dev.fanout.internal.store.HistoryPolicies;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Platform;
 import dev.fanout.internal.store.RebuildRequests;
 import dev.fanout.internal.store.RebuildRequests.Answer;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
@@ -69,7 +68,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
     public Rebuild start(String child, Option... options) {
         Objects.requireNonNull(child, "child");
         Set<Option> how = optionSet(options);
-        Store<T> store = engine.requireOpen();
+        Storage<T> store = engine.requireOpen();
         var planner = new RebuildPlanner<>(
                 store, engine.engineConfig(), engine.services().childRegistry());
         store.history().begin(planner.order(child, how));
@@ -249,14 +248,15 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
 
     @Override
     public boolean cancelDocumentRefresh(long refresh) {
-        return DocumentOperations.of(engine.requireOpen())
+        return engine.requireOpen()
+                .documents()
                 .map(stored -> stored.cancelRefresh(refresh))
                 .orElse(false);
     }
 
     private DocumentOperations documents(String definition) {
         Objects.requireNonNull(definition, "definition");
-        Optional<DocumentOperations> stored = DocumentOperations.of(engine.requireOpen());
+        Optional<DocumentOperations> stored = engine.requireOpen().documents();
         List<String> names = stored.map(DocumentOperations::statuses).orElse(List.of()).stream()
                 .map(DocumentStatus::name)
                 .toList();
@@ -267,9 +267,8 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
         return stored.orElseThrow();
     }
 
-    private HistoryPolicies policies() {
-        return HistoryPolicies.of(engine.requireOpen())
-                .orElseThrow(() -> new UnsupportedOperationException("this store has no history policies"));
+    private History policies() {
+        return engine.requireOpen().history();
     }
 
     private int streamNumber(String stream) {
@@ -284,7 +283,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
 
     private History known(String child) {
         Objects.requireNonNull(child, "child");
-        Store<T> store = engine.requireOpen();
+        Storage<T> store = engine.requireOpen();
         List<Attachments.Stored> all = store.attachments().all();
         if (all.stream().noneMatch(stored -> stored.attachment().child().equals(child))) {
             throw new UnknownChildException(

@@ -14,7 +14,7 @@ import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Platform;
 import dev.fanout.internal.store.Queues;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -49,7 +49,7 @@ public final class DefaultRepartition implements Repartition {
 
     /** Repartitions a stream unless it already has the requested number of partitions. */
     public static Repartition start(Engine<?> engine, StreamSpec wanted) {
-        Store<?> store = engine.requireOpen();
+        Storage<?> store = engine.requireOpen();
         Layout layout = store.leases().survey().layout();
         Layout.Stream stored = layout.stream(wanted.name())
                 .orElseThrow(() -> new IllegalArgumentException("stream '" + wanted.name()

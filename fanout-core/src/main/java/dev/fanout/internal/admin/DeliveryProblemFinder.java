@@ -13,8 +13,6 @@ import dev.fanout.internal.cluster.NodeCapabilities;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.ratelimit.ThrottledChildren;
 import dev.fanout.internal.store.CrashNotes;
-import dev.fanout.internal.store.EventDiscards;
-import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.FailureFacts.FailedEvent;
 import dev.fanout.internal.store.FailureFacts.Failure;
 import dev.fanout.internal.store.FailureFacts.Kind;
@@ -22,8 +20,7 @@ import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases.Node;
 import dev.fanout.internal.store.Leases.Survey;
-import dev.fanout.internal.store.ParkedSelections;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.Announcements;
 import java.time.Duration;
 import java.util.Comparator;
@@ -46,13 +43,13 @@ final class DeliveryProblemFinder {
     static final String FIND_CRASH = "Restart the processes, and look in their logs for an OutOfMemoryError or an exit."
             + " If an event is the cause, fanout parks it within five deaths.";
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Survey survey;
     private final List<Node> live;
     private final HeldLogFinder heldLogs;
     private @Nullable ThrottledChildren throttled;
 
-    DeliveryProblemFinder(Store<?> store, Survey survey, List<Node> live, HeldLogFinder heldLogs) {
+    DeliveryProblemFinder(Storage<?> store, Survey survey, List<Node> live, HeldLogFinder heldLogs) {
         this.store = store;
         this.survey = survey;
         this.live = live;
@@ -118,31 +115,28 @@ final class DeliveryProblemFinder {
         return partition.lag().state() != State.OK
                 && partition
                         .failure()
-                        .flatMap(this::age)
+                        .map(this::age)
                         .filter(age -> age.compareTo(partition.lag().age()) < 0)
                         .isPresent()
-                && store.extension(FailureFacts.class).stream()
-                        .flatMap(facts -> facts.read(attachment).stream())
+                && store.failureFacts().read(attachment).stream()
                         .filter(failure -> failure.kind() == Kind.HANGING
                                 && failure.failed().partition() == partition.partition())
                         .flatMap(failure -> Stream.ofNullable(failure.event()))
                         .anyMatch(event ->
                                 store.cursors().gate(attachment, event.entity()).version() < event.version()
-                                        && store.extension(EventDiscards.class).stream()
-                                                .flatMap(discards -> discards.discards(attachment).stream())
+                                        && store.eventDiscards().discards(attachment).stream()
                                                 .noneMatch(discard -> discard.accepted()
                                                         && discard.entity().equals(event.entity())
                                                         && discard.version() == event.version()));
     }
 
-    private Optional<Duration> age(Status.Failure failure) {
-        return store.extension(ParkedSelections.class).map(clock -> Duration.between(failure.at(), clock.now()));
+    private Duration age(Status.Failure failure) {
+        return Duration.between(failure.at(), store.parked().now());
     }
 
     /** Takes the cause from the row that has the facts, because another failure may have replaced that of the status. */
     private Problem failing(ChildStatus child, List<Status.Child> partitions, String statusCause) {
-        Optional<Failure> facts = store.extension(FailureFacts.class).stream()
-                .flatMap(stored -> stored.read(child.attachment()).stream())
+        Optional<Failure> facts = store.failureFacts().read(child.attachment()).stream()
                 .filter(failure ->
                         failure.failed().partition() == partitions.get(0).partition())
                 .findFirst();
@@ -195,9 +189,8 @@ final class DeliveryProblemFinder {
     }
 
     private boolean isIsolated(ChildStatus child) {
-        CrashNotes notes = store.extension(CrashNotes.class).orElse(null);
-        return notes != null
-                && !Set.of("STREAM", "QUEUE").contains(child.attachment().kind())
+        CrashNotes notes = store.crashNotes();
+        return !Set.of("STREAM", "QUEUE").contains(child.attachment().kind())
                 && survey.leases().stream()
                         .filter(held -> held.resource().startsWith("child/" + child.name() + "/"))
                         .map(held -> new Lease(held.resource(), held.node().orElse(0), held.token()))
@@ -210,7 +203,7 @@ final class DeliveryProblemFinder {
         return child.partitions().stream()
                 .flatMap(partition -> partition.failure().stream())
                 .max(Comparator.comparing(Status.Failure::at))
-                .flatMap(failure -> age(failure)
+                .flatMap(failure -> Optional.of(age(failure))
                         .filter(age -> age.compareTo(recent) < 0 || child.sum(Status.Child::parked) > 0)
                         .map(age -> "a delivery failed " + duration(age.isNegative() ? Duration.ZERO : age) + " ago: "
                                 + statusLine(failure.cause())));

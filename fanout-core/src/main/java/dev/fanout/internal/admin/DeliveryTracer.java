@@ -9,11 +9,10 @@ import dev.fanout.Inspector.Delivery.State;
 import dev.fanout.internal.bridge.DeliveryTrace;
 import dev.fanout.internal.store.Cursors.Gate;
 import dev.fanout.internal.store.EventDiscards;
-import dev.fanout.internal.store.FilterHistories;
 import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.internal.topology.DeclaredFilter;
 import java.util.HashMap;
@@ -41,7 +40,7 @@ final class DeliveryTracer {
 
     private static final long BYTE_LIMIT = 4 << 20;
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Layout layout;
     private final EntityRef entity;
     private final History.Routed routed;
@@ -50,7 +49,7 @@ final class DeliveryTracer {
     private final Map<String, Filter> filters = new HashMap<>();
     private final Map<String, DeliveryTrace> deliveries = new TreeMap<>();
 
-    private DeliveryTracer(Store<?> store, EntityRef entity, History.Routed routed, boolean detailed) {
+    private DeliveryTracer(Storage<?> store, EntityRef entity, History.Routed routed, boolean detailed) {
         this.detailed = detailed;
         this.store = store;
         this.layout = store.leases().survey().layout();
@@ -59,7 +58,7 @@ final class DeliveryTracer {
     }
 
     /** Unless it is {@code detailed}, only the {@link Delivery} of each result is valid, and no event is read. */
-    static List<DeliveryTrace> trace(Store<?> store, EntityRef entity, boolean detailed) {
+    static List<DeliveryTrace> trace(Storage<?> store, EntityRef entity, boolean detailed) {
         return store.history()
                 .routed(entity)
                 .map(routed -> new DeliveryTracer(store, entity, routed, detailed).traceAll())
@@ -110,8 +109,7 @@ final class DeliveryTracer {
             deliveries.put(child.child(), new DeliveryTrace(delivery, 0, List.of()));
             return state;
         }
-        List<EventDiscards.Discard> givenUp = store.extension(EventDiscards.class).stream()
-                .flatMap(discards -> discards.discards(child).stream())
+        List<EventDiscards.Discard> givenUp = store.eventDiscards().discards(child).stream()
                 .filter(EventDiscards.Discard::accepted)
                 .toList();
         List<Long> discarded = givenUp.stream()
@@ -156,10 +154,8 @@ final class DeliveryTracer {
     private Filter filter(Attachment child) {
         return filters.computeIfAbsent(
                 child.declared(),
-                name -> store.extension(FilterHistories.class)
-                        .map(stored ->
-                                DeclaredFilter.parse(stored.currentFilter(name)).declarative())
-                        .orElse(Filter.anyType()));
+                name -> DeclaredFilter.parse(store.filterHistories().currentFilter(name))
+                        .declarative());
     }
 
     private State state(Attachment child, Gate gate, long version, boolean waiting) {

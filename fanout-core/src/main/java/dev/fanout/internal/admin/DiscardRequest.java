@@ -11,19 +11,18 @@ import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Asks the owner of a partition to give up one event, and waits for its answer. */
-record DiscardRequest(Store<?> store, Attachment attachment, EntityRef entity, long version) {
+record DiscardRequest(Storage<?> store, Attachment attachment, EntityRef entity, long version) {
 
     private static final long POLL_NANOS = Duration.ofMillis(100).toNanos();
 
     DiscardResult submit(Duration timeout) {
-        EventDiscards discards = store.extension(EventDiscards.class)
-                .orElseThrow(() -> new UnsupportedOperationException("this store cannot discard a single event"));
+        EventDiscards discards = store.eventDiscards();
         Layout layout = store.leases().survey().layout();
         if (find(discards).filter(Discard::accepted).isPresent()) {
             return DiscardResult.DISCARDED;

@@ -8,7 +8,7 @@ import dev.fanout.internal.engine.ErasureMonitor;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.Timers;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -74,9 +74,7 @@ public final class Eraser {
 
     /** MUST precede the erasure: a timer could otherwise create an entity that the erasure has passed over. */
     private long eraseTimers(String tenant, @Nullable EntityRef entity) {
-        return Timers.of(engine.requireOpen())
-                .map(timers -> timers.erase(tenant, entity))
-                .orElse(0L);
+        return engine.requireOpen().timers().erase(tenant, entity);
     }
 
     private Erasures.Batch eraseBatch(List<EntityRef> entities) {
@@ -98,6 +96,8 @@ public final class Eraser {
     }
 
     private Erasures erasures() {
-        return engine.requireOpen().erasures();
+        Storage<?> store = engine.requireOpen();
+        store.lifecycle().checkMayErase();
+        return store.erasures();
     }
 }

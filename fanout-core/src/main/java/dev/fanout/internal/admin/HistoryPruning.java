@@ -10,7 +10,7 @@ import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.History.Pruned;
 import dev.fanout.internal.store.Layout.Rebuilding;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashSet;
@@ -23,9 +23,9 @@ public final class HistoryPruning {
     private static final SanitizingLogger LOG = SanitizingLogger.of(HistoryPruning.class);
     private static final int BATCH_SIZE = 10_000;
 
-    private final Store<?> store;
+    private final Storage<?> store;
 
-    public HistoryPruning(Store<?> store) {
+    public HistoryPruning(Storage<?> store) {
         this.store = store;
     }
 

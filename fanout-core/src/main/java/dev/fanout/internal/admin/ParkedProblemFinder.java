@@ -11,12 +11,10 @@ import dev.fanout.Status.Problem;
 import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.AttemptLimit;
-import dev.fanout.internal.store.EventAttempts;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Leases.Survey;
-import dev.fanout.internal.store.ScheduledRetries;
-import dev.fanout.internal.store.ScheduledRetries.Waiting;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Parked.Waiting;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.StrictOrderValidator;
 import java.util.List;
 import java.util.Map;
@@ -29,13 +27,13 @@ final class ParkedProblemFinder {
     /** The number of children for which the cause of a parked entity is read. Each costs a query. */
     private static final int MAX_CAUSE_QUERIES = 10;
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Survey survey;
     private int causeQueries;
     private @Nullable List<Waiting> waiting;
     private @Nullable Map<Integer, AttemptLimit> limits;
 
-    ParkedProblemFinder(Store<?> store, Survey survey) {
+    ParkedProblemFinder(Storage<?> store, Survey survey) {
         this.store = store;
         this.survey = survey;
     }
@@ -128,18 +126,14 @@ final class ParkedProblemFinder {
     /** Reads the stored limit, because this process may not declare the child. */
     private @Nullable AttemptLimit limitOf(Attachment attachment) {
         if (limits == null) {
-            limits = store.extension(EventAttempts.class)
-                    .map(EventAttempts::limits)
-                    .orElse(Map.of());
+            limits = store.eventAttempts().limits();
         }
         return limits.get(attachment.no());
     }
 
     private @Nullable Waiting waitingForRetry(Attachment attachment) {
         if (waiting == null) {
-            waiting = store.extension(ScheduledRetries.class)
-                    .map(retries -> retries.waiting(FailurePolicy.TRANSIENT_SCHEDULE.size(), FailurePolicy.STALE_AFTER))
-                    .orElse(List.of());
+            waiting = store.parked().waiting(FailurePolicy.TRANSIENT_SCHEDULE.size(), FailurePolicy.STALE_AFTER);
         }
         return waiting.stream()
                 .filter(one -> one.attachment() == attachment.no())

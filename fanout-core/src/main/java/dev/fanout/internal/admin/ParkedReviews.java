@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.admin;
 
-import static dev.fanout.internal.store.ParkedSelections.UNBOUNDED;
+import static dev.fanout.internal.store.Parked.UNBOUNDED;
 
 import dev.fanout.Children.ParkedReview;
 import dev.fanout.EntityRef;
 import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Parked.Action;
-import dev.fanout.internal.store.ParkedSelections;
-import dev.fanout.internal.store.ParkedSelections.Selected;
+import dev.fanout.internal.store.Parked.Selected;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Each request names the last reviewed version, so the partition's owner discards no more however late it runs.
  */
 record ParkedReviews(
-        ParkedSelections selections,
+        Parked selections,
         Attachment attachment,
         @Nullable String causeKey,
         @Nullable EntityRef entity) {

@@ -12,7 +12,7 @@ import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Leases.Node;
 import dev.fanout.internal.store.LogRecord;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.internal.topology.Announcements;
 import java.time.Duration;
@@ -29,12 +29,12 @@ import java.util.stream.IntStream;
  */
 final class PendingLossFinder {
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Layout layout;
     private final List<Node> live;
     private final Map<StreamPartition, Long> firstPositions = new HashMap<>();
 
-    PendingLossFinder(Store<?> store, Layout layout, List<Node> live) {
+    PendingLossFinder(Storage<?> store, Layout layout, List<Node> live) {
         this.live = live;
         this.store = store;
         this.layout = layout;

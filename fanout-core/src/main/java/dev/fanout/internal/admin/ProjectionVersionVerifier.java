@@ -13,7 +13,7 @@ import dev.fanout.internal.store.Attachments.Holding;
 import dev.fanout.internal.store.Attachments.Stored;
 import dev.fanout.internal.store.Cursors.Gate;
 import dev.fanout.internal.store.Layout.Attachment;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.EventsBeforeAttachment;
 import dev.fanout.internal.upcast.Upcasters;
 import java.util.ArrayList;
@@ -44,12 +44,12 @@ final class ProjectionVersionVerifier {
      */
     private static final String LISTED = "/";
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Attachment child;
     private final boolean isMarked;
     private final Inventory inventory;
 
-    ProjectionVersionVerifier(Store<?> store, Stored child, Inventory inventory) {
+    ProjectionVersionVerifier(Storage<?> store, Stored child, Inventory inventory) {
         this.store = store;
         this.child = child.attachment();
         this.isMarked = child.needsRebuild();
@@ -205,7 +205,7 @@ final class ProjectionVersionVerifier {
         return find(store, entity).map(Entity::version).orElse(0L);
     }
 
-    private static <T> Optional<Entity> find(Store<T> store, EntityRef entity) throws Exception {
+    private static <T> Optional<Entity> find(Storage<T> store, EntityRef entity) throws Exception {
         return store.appends().inTransaction(tx -> store.appends().find(tx, entity));
     }
 }

@@ -11,12 +11,11 @@ import dev.fanout.Status.Problem;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.problem.RebuildProblems;
 import dev.fanout.internal.rebuild.RebuildCoordinator;
-import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.FailureFacts.FailedEvent;
 import dev.fanout.internal.store.Leases.Node;
 import dev.fanout.internal.store.Leases.Survey;
 import dev.fanout.internal.store.Promotions;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.Announcements;
 import java.time.Duration;
 import java.util.List;
@@ -28,12 +27,12 @@ import org.jspecify.annotations.Nullable;
 /** Finds the children whose rebuild fails or cannot switch, and those that need one. */
 final class RebuildProblemFinder {
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Survey survey;
     private final List<Node> live;
     private @Nullable List<String> unconfirmed;
 
-    RebuildProblemFinder(Store<?> store, Survey survey, List<Node> live) {
+    RebuildProblemFinder(Storage<?> store, Survey survey, List<Node> live) {
         this.store = store;
         this.survey = survey;
         this.live = live;
@@ -66,8 +65,7 @@ final class RebuildProblemFinder {
 
     /** Returns the event that holds a rebuild, or has failed last. */
     private Optional<FailedEvent> heldAt(ChildStatus child) {
-        return store.extension(FailureFacts.class).stream()
-                .flatMap(facts -> facts.read(child.attachment()).stream())
+        return store.failureFacts().read(child.attachment()).stream()
                 .filter(failure -> child.failing().stream()
                         .limit(1)
                         .anyMatch(one -> one.partition() == failure.failed().partition()))
@@ -134,9 +132,7 @@ final class RebuildProblemFinder {
                     + " --all`. Resolving delivers no missed event.";
         }
         if (unconfirmed == null) {
-            unconfirmed = store.extension(Promotions.class)
-                    .map(Promotions::unconfirmed)
-                    .orElse(List.of());
+            unconfirmed = store.promotions().map(Promotions::unconfirmed).orElse(List.of());
         }
         if (unconfirmed.contains(name)) {
             cause = "the database was restored, upgraded or moved, and fanout cannot know whether commits were lost";

@@ -12,7 +12,7 @@ import dev.fanout.internal.store.Lag.Reading;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Leases.Survey;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.EngineConfig;
 import java.time.Duration;
 import java.util.Comparator;
@@ -34,7 +34,7 @@ final class StatusObserver {
     private static final long INTERVAL = Duration.ofMillis(250).toNanos();
 
     private final Engine<?> engine;
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Layout layout;
     private final boolean hasNodes;
     private final Duration window;

@@ -7,7 +7,7 @@ import dev.fanout.Settings;
 import dev.fanout.StreamSpec.Partitioner;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.store.Layout;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -32,7 +32,7 @@ public final class TenantEventReader {
             throw new IllegalArgumentException("events of tenant " + tenant + " after number " + after
                     + ": numbers begin at 1; use 0 for all events");
         }
-        Store<?> store = engine.requireOpen();
+        Storage<?> store = engine.requireOpen();
         Settings settings = engine.engineConfig().settings();
         return upcast(store.tenants()
                 .read(numbering(stream).no(), tenant, after, settings.slabRecords(), settings.slabBytes()));

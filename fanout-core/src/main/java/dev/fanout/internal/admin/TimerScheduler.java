@@ -16,7 +16,6 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Schedules and cancels timers in the application's transaction. */
@@ -40,7 +39,7 @@ public final class TimerScheduler<T> {
         // Rounds up to the database's precision, so that the timer is never early.
         Instant rounded = dueAt.plusNanos(999).truncatedTo(ChronoUnit.MICROS);
         Timer timer = new Timer(key, rounded, encoded, append.streams(), append.isHistoryOnly());
-        engine.timerScheduled(timers(tx).schedule(tx, timer, DeliveryScope.versionOf(append.entity())));
+        engine.timerScheduled(timers().schedule(tx, timer, DeliveryScope.versionOf(append.entity())));
     }
 
     /** Deletes a timer of the tenant that {@link TimerTenant} selects, and returns whether it existed. */
@@ -50,7 +49,7 @@ public final class TimerScheduler<T> {
                 : TimerTenant.cancel(
                         Objects.requireNonNull(name, "key"),
                         tenant -> cancel(tx, tenant, name),
-                        inDefaultTenant -> timers(tx).exists(tx, name, inDefaultTenant));
+                        inDefaultTenant -> timers().exists(tx, name, inDefaultTenant));
     }
 
     /** Deletes a timer, and returns whether it existed. */
@@ -60,27 +59,14 @@ public final class TimerScheduler<T> {
             reportSkipped(tx);
             return false;
         }
-        return timers(tx).cancel(tx, key);
+        return timers().cancel(tx, key);
     }
 
     private void reportSkipped(T tx) {
-        DeliveryScope.childWithGaps()
-                .ifPresent(child -> timersFor(tx).ifPresent(timers -> timers.reportSkipped(tx, child)));
+        DeliveryScope.childWithGaps().ifPresent(child -> timers().reportSkipped(tx, child));
     }
 
-    private Optional<Timers<T>> timersFor(T tx) {
-        return Timers.of(engine.store()).filter(timers -> timers.accepts(tx));
-    }
-
-    private Timers<T> timers(T tx) {
-        return timersFor(tx)
-                .orElseThrow(
-                        () -> new UnsupportedOperationException(
-                                engine.store().getClass().getName()
-                                        + " does not support timers in a "
-                                        + Objects.requireNonNull(tx, "tx")
-                                                .getClass()
-                                                .getName()
-                                        + ": use a store with timers, or a decorator that keeps its type of transaction handle"));
+    private Timers<T> timers() {
+        return engine.store().timers();
     }
 }

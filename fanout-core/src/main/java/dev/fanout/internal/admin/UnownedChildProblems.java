@@ -11,7 +11,7 @@ import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Leases.Node;
 import dev.fanout.internal.store.Leases.Survey;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.Announcements;
 import java.util.List;
 import java.util.Optional;
@@ -22,11 +22,11 @@ import java.util.stream.Stream;
 /** Explains why no live node runs a child, and how to rename or detach it. */
 final class UnownedChildProblems {
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Survey survey;
     private final List<Node> live;
 
-    UnownedChildProblems(Store<?> store, Survey survey, List<Node> live) {
+    UnownedChildProblems(Storage<?> store, Survey survey, List<Node> live) {
         this.store = store;
         this.survey = survey;
         this.live = live;

@@ -11,7 +11,7 @@ import dev.fanout.internal.runtime.Throwables;
 import dev.fanout.internal.store.AcceptedLosses;
 import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StoredCauses;
 import java.util.Collections;
 import java.util.List;
@@ -28,13 +28,13 @@ import java.util.stream.Collectors;
  */
 public final class OutdatedRoutes {
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Set<String> followedTypes;
     private final Set<String> published = ConcurrentHashMap.newKeySet();
     private final Set<List<Object>> reported = ConcurrentHashMap.newKeySet();
 
     /** The routes of {@code followedTypes} follow the stored layout, and are checked elsewhere. */
-    public OutdatedRoutes(Store<?> store, Set<String> followedTypes) {
+    public OutdatedRoutes(Storage<?> store, Set<String> followedTypes) {
         this.store = store;
         this.followedTypes = followedTypes;
     }
@@ -81,7 +81,7 @@ public final class OutdatedRoutes {
 
     /** Reports that a stream lacks events that went to others, unless an operator has accepted that for all its children. */
     public void report(Layout.Stream missed, String type, List<Layout.Stream> others) {
-        AcceptedLosses losses = store.extension(AcceptedLosses.class).orElse(null);
+        AcceptedLosses losses = store.acceptedLosses();
         if (losses == null
                 || (!losses.acceptsUnrouted(missed.no(), type) && !extendReport(losses, missed, type, others))) {
             store.lag().report(problem(store, missed, type, others), ProblemKind.UNTIL_RESOLVED);
@@ -121,11 +121,11 @@ public final class OutdatedRoutes {
     }
 
     /** Returns the problem. {@link AcceptedLosses#accept} looks for {@link StoredCauses#unroutedType} in its cause. */
-    public static Problem problem(Store<?> store, Layout.Stream own, String entityType, List<Layout.Stream> others) {
+    public static Problem problem(Storage<?> store, Layout.Stream own, String entityType, List<Layout.Stream> others) {
         return problem(store, own, Set.of(entityType), names(others));
     }
 
-    private static Problem problem(Store<?> store, Layout.Stream own, Set<String> entityTypes, List<String> others) {
+    private static Problem problem(Storage<?> store, Layout.Stream own, Set<String> entityTypes, List<String> others) {
         String stream = own.name();
         String types = entityTypes.stream().map(StoredCauses::unroutedType).collect(Collectors.joining(" and the "));
         return ProblemKind.EVENTS_NOT_ROUTED.problem(

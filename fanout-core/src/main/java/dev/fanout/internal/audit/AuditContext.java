@@ -4,7 +4,7 @@ package dev.fanout.internal.audit;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.store.AuditRecords;
 import dev.fanout.internal.store.Layout;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.EngineConfig;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  */
 record AuditContext(
         AuditDefinition audit,
-        Store<?> store,
+        Storage<?> store,
         AuditRecords records,
         EngineConfig<?> config,
         ProjectionCaller<?> projections,

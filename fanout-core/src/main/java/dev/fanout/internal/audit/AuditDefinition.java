@@ -6,8 +6,6 @@ import dev.fanout.AuditSource;
 import dev.fanout.AuditedStore;
 import dev.fanout.ChildSpec;
 import dev.fanout.StartRefusedException;
-import dev.fanout.internal.store.AuditRecords;
-import dev.fanout.internal.store.Store;
 import dev.fanout.internal.topology.EngineConfig;
 import java.time.Duration;
 import java.util.List;
@@ -32,12 +30,9 @@ public record AuditDefinition(
      *
      * @throws StartRefusedException if one cannot run
      */
-    public static void checkAll(EngineConfig<?> config, Store<?> store) {
-        config.children().forEach(child -> check(child, config, config.children(), store));
-        config.shadowAudits().forEach((name, settings) -> {
-            shadow(name, settings).checkRepair();
-            requireSupport(name, store);
-        });
+    public static void checkAll(EngineConfig<?> config) {
+        config.children().forEach(child -> check(child, config, config.children()));
+        config.shadowAudits().forEach((name, settings) -> shadow(name, settings).checkRepair());
     }
 
     /**
@@ -45,21 +40,13 @@ public record AuditDefinition(
      *
      * @throws StartRefusedException if it cannot run, or a shadow audit has the child's name
      */
-    public static void check(
-            ChildSpec<?> child, EngineConfig<?> config, List<? extends ChildSpec<?>> children, Store<?> store) {
+    public static void check(ChildSpec<?> child, EngineConfig<?> config, List<? extends ChildSpec<?>> children) {
         if (config.shadowAudits().containsKey(child.name())) {
             throw new StartRefusedException("a child and a shadow audit are both named '" + child.name()
                     + "': rename the audit, or declare it on the child with audit(..)");
         }
         if (child.auditSettings() != null) {
             of(child, config, children).checkRepair();
-            requireSupport(child.name(), store);
-        }
-    }
-
-    private static void requireSupport(String name, Store<?> store) {
-        if (AuditRecords.of(store).isEmpty()) {
-            throw refusal(name, store.getClass().getName() + " cannot store audits: use PostgresStore or MemoryStore");
         }
     }
 

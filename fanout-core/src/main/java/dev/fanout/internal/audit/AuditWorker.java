@@ -8,13 +8,12 @@ import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
-import dev.fanout.internal.store.AuditRecords;
 import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Lease;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.internal.topology.UpstreamChain;
@@ -56,7 +55,7 @@ public final class AuditWorker<T> implements Worker {
             AuditDefinition audit,
             Lease lease,
             LeaseGuard leaseGuard,
-            Store<T> store,
+            Storage<T> store,
             EngineConfig<T> config,
             ChildRegistry<T> registry,
             Supplier<Layout> layout,
@@ -69,7 +68,7 @@ public final class AuditWorker<T> implements Worker {
         this.context = new AuditContext(
                 audit,
                 store,
-                AuditRecords.of(store).orElseThrow(),
+                store.audits(),
                 config,
                 new ProjectionCaller<>(
                         store, config, name -> registry.find(name).orElseThrow(), interceptors),

@@ -12,7 +12,7 @@ import dev.fanout.internal.bridge.ContentDiff;
 import dev.fanout.internal.runtime.ContextCalls;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.store.AuditRecords.EntityState;
-import dev.fanout.internal.store.HistoryPolicies;
+import dev.fanout.internal.store.History;
 import dev.fanout.internal.topology.ChildFilter;
 import java.time.Instant;
 import java.util.HashMap;
@@ -106,7 +106,7 @@ final class Expectations {
             return new Expected(true, null, newest, newest.version(), false, state);
         }
         if (source == null) {
-            boolean mayBePruned = state == null && entity.id().startsWith(HistoryPolicies.GENERATED_ID_PREFIX);
+            boolean mayBePruned = state == null && entity.id().startsWith(History.GENERATED_ID_PREFIX);
             return mayBePruned ? Expected.unknown(null) : ofEvents(state, applied);
         }
         String value = row == null ? null : row.value();

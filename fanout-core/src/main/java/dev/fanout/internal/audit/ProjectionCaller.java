@@ -10,9 +10,8 @@ import dev.fanout.internal.bridge.DeliveryScope;
 import dev.fanout.internal.bridge.HandlerCall;
 import dev.fanout.internal.runtime.ContextCalls;
 import dev.fanout.internal.runtime.FailureText;
-import dev.fanout.internal.store.AuditRecords;
 import dev.fanout.internal.store.AuditRecords.EntityState;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.internal.topology.LazyGenerationProjection;
 import java.io.Flushable;
@@ -33,13 +32,13 @@ final class ProjectionCaller<T> {
         private static final long serialVersionUID = 1;
     }
 
-    private final Store<T> store;
+    private final Storage<T> store;
     private final EngineConfig<T> config;
     private final Function<String, ChildSpec<T>> children;
     private final UnaryOperator<ChildSpec<T>> interceptors;
 
     ProjectionCaller(
-            Store<T> store,
+            Storage<T> store,
             EngineConfig<T> config,
             Function<String, ChildSpec<T>> children,
             UnaryOperator<ChildSpec<T>> interceptors) {
@@ -87,12 +86,12 @@ final class ProjectionCaller<T> {
 
         @Override
         public boolean hasWritten(String revision) {
-            return AuditRecords.of(store).orElseThrow().isWrittenByDelivery(attachment, entity, revision);
+            return store.audits().isWrittenByDelivery(attachment, entity, revision);
         }
 
         @Override
         public void claimWrites() {
-            AuditRecords.of(store).orElseThrow().extendDelivery(attachment, entity);
+            store.audits().extendDelivery(attachment, entity);
         }
 
         @Override
@@ -101,7 +100,7 @@ final class ProjectionCaller<T> {
             try {
                 inTenantContext(() -> {
                     // This is the store's transaction for a projection without a checkpoint. Frameworks can join it.
-                    store.resetProjection(tx -> {
+                    store.lifecycle().resetProjection(tx -> {
                         work.in(tx);
                         throw new Rollback();
                     });
@@ -114,9 +113,7 @@ final class ProjectionCaller<T> {
 
         @Override
         public boolean exclusively(Callable<Boolean> work) throws Exception {
-            return AuditRecords.of(store)
-                    .orElseThrow()
-                    .whileUnchanged(entity, config.longestTimeout(Stream.of(child)), work);
+            return store.audits().whileUnchanged(entity, config.longestTimeout(Stream.of(child)), work);
         }
 
         @Override

@@ -8,10 +8,9 @@ import dev.fanout.Event;
 import dev.fanout.HistoryPage;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.store.Cursors.Gate;
-import dev.fanout.internal.store.HistoryPolicies;
 import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.topology.UpstreamChain;
 import dev.fanout.internal.topology.UpstreamChain.Link;
@@ -27,7 +26,7 @@ import java.util.Optional;
  */
 public final class AppliedProbe {
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final UpstreamChain upstreamChain;
     private final Upcasters upcasters;
     private final Duration timeout;
@@ -44,7 +43,7 @@ public final class AppliedProbe {
      *     the event was pruned, which spares an ordinary wait a round trip
      */
     public AppliedProbe(
-            Store<?> store,
+            Storage<?> store,
             UpstreamChain upstreamChain,
             Upcasters upcasters,
             Appended appended,
@@ -91,9 +90,6 @@ public final class AppliedProbe {
 
     /** A pruned event has left all logs, and a history window removes its gates too, so no outcome would ever follow. */
     private boolean isPruned() {
-        if (HistoryPolicies.of(store).isEmpty()) {
-            return false;
-        }
         HistoryPage page = store.history().readEntity(entity, awaited.version() - 1, 1, 1);
         return page.latestVersion() >= awaited.version()
                 && page.events().stream().noneMatch(event -> event.version() == awaited.version());

@@ -5,7 +5,7 @@ import dev.fanout.Appended;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.WarningThrottle;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.Announcements;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -38,12 +38,12 @@ public final class TimeoutDiagnosis {
         }
     }
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final WarningThrottle throttle;
     private @Nullable CompletableFuture<Cause> latest;
     private long latestStart;
 
-    public TimeoutDiagnosis(Store<?> store) {
+    public TimeoutDiagnosis(Storage<?> store) {
         this.store = store;
         this.throttle = new WarningThrottle(store.platform()::nanoTime);
     }

@@ -3,7 +3,9 @@ package dev.fanout.internal.bridge;
 
 import dev.fanout.Append;
 import dev.fanout.Appended;
+import dev.fanout.EntityRef;
 import dev.fanout.Settings;
+import dev.fanout.Work;
 import dev.fanout.internal.store.Appends;
 import java.util.Collection;
 import java.util.List;
@@ -28,14 +30,11 @@ public interface DirectAppends<T> {
      */
     void awaitOpen() throws Exception;
 
-    /**
-     * Finds an extension of the engine's store, which need not be open.
-     *
-     * @param <E> the extension's type
-     * @param type the extension's class
-     * @return the extension, if the store has it
-     */
-    <E> Optional<E> extension(Class<E> type);
+    /** As {@link Appends#inIndependentTransaction}. Does not wake the local relay. */
+    <R> R inIndependentTransaction(Work<T, R> work) throws Exception;
+
+    /** As {@link Appends#refuseSelfDeadlock}. */
+    void refuseSelfDeadlock(T tx, List<EntityRef> entities);
 
     /**
      * Routes the events and tombstones of an entity type.
@@ -89,7 +88,7 @@ public interface DirectAppends<T> {
      * @return the work's result
      * @throws Exception whatever the work throws
      */
-    <R> R inQuietTransaction(Appends.Work<T, R> work) throws Exception;
+    <R> R inQuietTransaction(Work<T, R> work) throws Exception;
 
     /** Tells the local relay that a transaction with events is about to commit. */
     void expectCommit();

@@ -4,15 +4,13 @@ package dev.fanout.internal.cluster;
 import dev.fanout.ChildSpec;
 import dev.fanout.FanoutException;
 import dev.fanout.Settings;
-import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.internal.store.DeclaredDelays;
-import dev.fanout.internal.store.DeclaredDelays.StoredDelay;
+import dev.fanout.internal.store.Attachments;
+import dev.fanout.internal.store.Attachments.StoredDelay;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Leases.Node;
-import dev.fanout.internal.store.Limits;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.Announcements;
 import dev.fanout.internal.topology.ChildRegistry;
 import java.time.Duration;
@@ -22,7 +20,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a child's stored delay at the longest that a live node declares, so that no rollout or rollback delivers early.
@@ -35,8 +32,8 @@ public final class DelayRollout {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(DelayRollout.class);
 
-    private final Store<?> store;
-    private final @Nullable DeclaredDelays delays;
+    private final Storage<?> store;
+    private final Attachments delays;
     private final ChildRegistry<?> children;
     private final NodeCapabilities capabilities;
     private final long grace;
@@ -52,30 +49,24 @@ public final class DelayRollout {
 
     private record Compared(Duration declared, Duration stored) {}
 
-    public DelayRollout(Store<?> store, ChildRegistry<?> children, NodeCapabilities capabilities, Settings settings) {
+    public DelayRollout(Storage<?> store, ChildRegistry<?> children, NodeCapabilities capabilities, Settings settings) {
         this.store = store;
-        this.delays = store.extension(DeclaredDelays.class).orElse(null);
+        this.delays = store.attachments();
         this.children = children;
         this.capabilities = capabilities;
         this.grace = settings.leaseLength().toNanos();
     }
 
-    /**
-     * Stores a longer delay before the process appends or delivers. A role that may only append leaves that to the nodes.
-     *
-     * @throws StartRefusedException if the store cannot change a delay in a deploy
-     */
+    /** Stores a longer delay before the process appends or delivers. A role that may only append leaves that to the nodes. */
     public synchronized void declare(ChildSpec<?> child, Layout layout) {
         Duration stored =
                 layout.attachment(child.name()).map(Layout.Attachment::delay).orElse(null);
         if (stored == null) {
             return;
         }
-        if (delays == null) {
-            Limits.checkSameDelay(child.name(), child.delay(), stored);
-        } else if (!declared(child).equals(stored)) {
+        if (!declared(child).equals(stored)) {
             try {
-                compare(delays, child);
+                compare(child);
             } catch (StoreUnavailableException failure) {
                 throw failure;
             } catch (FanoutException denied) {
@@ -89,33 +80,32 @@ public final class DelayRollout {
 
     /** Follows changes of the stored delays, and stores shorter ones. Returns whether this node's capabilities changed. */
     public synchronized boolean onSurvey(Layout layout, List<Node> alive, boolean stopping) {
-        DeclaredDelays source = delays;
-        if (source == null || stopping) {
+        if (stopping) {
             return false;
         }
         Map<String, Duration> before = Map.copyOf(proposed);
         for (ChildSpec<?> child : children.all()) {
-            layout.attachment(child.name()).ifPresent(attachment -> review(source, child, attachment.delay(), alive));
+            layout.attachment(child.name()).ifPresent(attachment -> review(child, attachment.delay(), alive));
         }
         return !before.equals(proposed);
     }
 
-    private void review(DeclaredDelays source, ChildSpec<?> child, Duration stored, List<Node> alive) {
+    private void review(ChildSpec<?> child, Duration stored, List<Node> alive) {
         Compared last = compared.get(child.name());
         if (!new Compared(declared(child), stored).equals(last)) {
             if (last != null) {
                 neededAt.put(child.name(), store.platform().nanoTime());
             }
-            compare(source, child);
+            compare(child);
         } else if (proposed.containsKey(child.name())) {
-            shorten(source, child.name(), stored, alive);
+            shorten(child.name(), stored, alive);
         }
     }
 
-    private void compare(DeclaredDelays source, ChildSpec<?> child) {
+    private void compare(ChildSpec<?> child) {
         String name = child.name();
         Duration declared = declared(child);
-        StoredDelay stored = source.storedDelay(name).orElse(null);
+        StoredDelay stored = delays.storedDelay(name).orElse(null);
         proposed.remove(name);
         // If the store fails below, the next survey MUST compare again, even if the previous delay is back.
         compared.remove(name);
@@ -128,8 +118,8 @@ public final class DelayRollout {
                         declared,
                         current);
             } else if (declared.compareTo(current) > 0) {
-                if (!adopt(source, name, current, declared)) {
-                    compare(source, child);
+                if (!adopt(name, current, declared)) {
+                    compare(child);
                     return;
                 }
                 current = declared;
@@ -142,7 +132,7 @@ public final class DelayRollout {
         capabilities.proposedDelays(proposed);
     }
 
-    private void shorten(DeclaredDelays source, String child, Duration stored, List<Node> alive) {
+    private void shorten(String child, Duration stored, List<Node> alive) {
         List<Optional<Duration>> proposals = alive.stream()
                 .filter(node -> Announcements.canRun(node, child))
                 .map(node -> Announcements.proposedDelay(node, child))
@@ -158,16 +148,16 @@ public final class DelayRollout {
                     .ifPresent(longest -> {
                         // Another node may have stored it first, without a visible change if only an override has
                         // ended.
-                        if (!source.storedDelay(child).equals(Optional.of(new StoredDelay(longest, null)))) {
-                            adopt(source, child, stored, longest);
+                        if (!delays.storedDelay(child).equals(Optional.of(new StoredDelay(longest, null)))) {
+                            adopt(child, stored, longest);
                         }
                         compared.remove(child);
                     });
         }
     }
 
-    private static boolean adopt(DeclaredDelays source, String child, Duration stored, Duration declared) {
-        boolean adopted = source.adoptDelay(child, stored, declared);
+    private boolean adopt(String child, Duration stored, Duration declared) {
+        boolean adopted = delays.adoptDelay(child, stored, declared);
         if (adopted) {
             LOG.info("child={} has the declared delay={} previous={}", child, declared, stored);
         }

@@ -17,7 +17,7 @@ import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Leases.Node;
 import dev.fanout.internal.store.Leases.Survey;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.Announcements;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.DeclaredFilter;
@@ -61,8 +61,8 @@ public final class FilterRollout {
     private static final int MAX_NOTES = 256;
     private static final int PAGE = 5_000;
 
-    private final Store<?> store;
-    private final @Nullable FilterHistories histories;
+    private final Storage<?> store;
+    private final FilterHistories histories;
     private final ChildRegistry<?> children;
     private final NodeCapabilities capabilities;
     private final Settings settings;
@@ -91,9 +91,10 @@ public final class FilterRollout {
     /** A filter that is declared again gets another lease, because its node has yet to join. */
     private record Absent(String child, DeclaredFilter filter, boolean isCurrent) {}
 
-    public FilterRollout(Store<?> store, ChildRegistry<?> children, NodeCapabilities capabilities, Settings settings) {
+    public FilterRollout(
+            Storage<?> store, ChildRegistry<?> children, NodeCapabilities capabilities, Settings settings) {
         this.store = store;
-        this.histories = store.extension(FilterHistories.class).orElse(null);
+        this.histories = store.filterHistories();
         this.children = children;
         this.capabilities = capabilities;
         this.settings = settings;
@@ -125,9 +126,7 @@ public final class FilterRollout {
         waitingSince.clear();
         absentSince.clear();
         reviewed = Set.of();
-        if (histories != null) {
-            originNotes.forEach((child, note) -> histories.updateFilterHistory(child, Set.of(note), Set.of(), "", ""));
-        }
+        originNotes.forEach((child, note) -> histories.updateFilterHistory(child, Set.of(note), Set.of(), "", ""));
         for (Rollout rollout : read(children.all())) {
             if (!rollout.hasNote(Notes.RAN, rollout.own)) {
                 rollout.noteFirstRun();
@@ -172,8 +171,8 @@ public final class FilterRollout {
     }
 
     /** Forgets a child's awaited filters, and drops the events that were parked for them. The caller may repeat it after a failure. */
-    public static void resolve(Store<?> store, String child) {
-        FilterHistories histories = store.extension(FilterHistories.class).orElseThrow();
+    public static void resolve(Storage<?> store, String child) {
+        FilterHistories histories = store.filterHistories();
         histories.forgetAwaited(child);
         generations(store.leases().survey().layout(), child).forEach(one -> histories.requeueRejected(one, ""));
         List<Claim> items;
@@ -197,15 +196,13 @@ public final class FilterRollout {
     }
 
     private List<Rollout> read(List<? extends ChildSpec<?>> specs) {
-        FilterHistories source = histories;
-        if (source == null || specs.isEmpty()) {
+        if (specs.isEmpty()) {
             return List.of();
         }
         Map<String, FilterHistory> stored =
-                source.filterHistories(specs.stream().map(ChildSpec::name).toList());
+                histories.filterHistories(specs.stream().map(ChildSpec::name).toList());
         return specs.stream()
-                .flatMap(spec ->
-                        Stream.ofNullable(stored.get(spec.name())).map(history -> new Rollout(source, spec, history)))
+                .flatMap(spec -> Stream.ofNullable(stored.get(spec.name())).map(history -> new Rollout(spec, history)))
                 .toList();
     }
 
@@ -227,7 +224,6 @@ public final class FilterRollout {
     /** One reading of a child's history. Not thread-safe. */
     private final class Rollout implements RejectionGuard.Check {
 
-        private final FilterHistories source;
         private final String child;
         private final DeclaredFilter own;
         private final List<String> order;
@@ -240,8 +236,7 @@ public final class FilterRollout {
         /** Whether the review has to be repeated once the parked events are delivered, or a removal has ended. */
         private boolean reviewsAgain;
 
-        Rollout(FilterHistories source, ChildSpec<?> spec, FilterHistory history) {
-            this.source = source;
+        Rollout(ChildSpec<?> spec, FilterHistory history) {
             this.child = spec.name();
             this.own = DeclaredFilter.of(spec);
             this.order = history.filters();
@@ -354,7 +349,7 @@ public final class FilterRollout {
             if (!awaited.contains(own.text())
                     && !hasNote(Notes.OUTGOING, own)
                     && others.stream().anyMatch(one -> isNewer(one) && own.covers(one) && hasNote(Notes.RAN, one))) {
-                source.updateAwaited(child, own.text(), Set.of(), Set.of());
+                histories.updateAwaited(child, own.text(), Set.of(), Set.of());
             }
         }
 
@@ -405,7 +400,7 @@ public final class FilterRollout {
         private void noteParked(DeclaredFilter other, String type) {
             boolean isNew = awaitedTypes.size() < MAX_NOTES && awaitedTypes.add(type);
             if (isNew || isExpected(other)) {
-                source.updateAwaited(child, other.text(), isNew ? Set.of(type) : Set.of(), Set.of());
+                histories.updateAwaited(child, other.text(), isNew ? Set.of(type) : Set.of(), Set.of());
             }
             if (isExpected(other)) {
                 // The other filter ceases to be the current one, so that the partition waits again for its next
@@ -441,18 +436,18 @@ public final class FilterRollout {
 
         private void reviewAwaited() {
             List<Layout.Attachment> generations = generations(layout, child);
-            generations.forEach(one -> source.requeueRejected(one, own.fingerprint()));
+            generations.forEach(one -> histories.requeueRejected(one, own.fingerprint()));
             // A type stays awaited while events are parked, because this filter may reject them by a condition.
             Set<String> accepted =
                     awaitedTypes.stream().filter(own.declarative()::passesType).collect(Collectors.toSet());
             List<Rejections> parked = accepted.isEmpty()
                     ? List.of()
-                    : generations.stream().map(source::rejections).toList();
+                    : generations.stream().map(histories::rejections).toList();
             reviewsAgain = parked.stream().anyMatch(one -> one.requested() > 0);
             if (!accepted.isEmpty() && !reviewsAgain && parked.stream().allMatch(one -> one.waiting() == 0)) {
-                source.updateAwaited(child, own.text(), Set.of(), accepted);
+                histories.updateAwaited(child, own.text(), Set.of(), accepted);
             } else if (hasReturned()) {
-                source.updateAwaited(child, own.text(), Set.of(), Set.of());
+                histories.updateAwaited(child, own.text(), Set.of(), Set.of());
             }
         }
 
@@ -485,7 +480,7 @@ public final class FilterRollout {
                 Survey survey = store.leases().survey();
                 generations(survey.layout(), child).stream()
                         .filter(attachment -> !attachment.isCopy() || hasHadOwner(attachment, survey))
-                        .forEach(attachment -> source.markIncomplete(attachment.no()));
+                        .forEach(attachment -> histories.markIncomplete(attachment.no()));
                 update(Set.of(), due, own);
                 store.lag().resolve(ProblemKind.FILTER_ROLLOUT.id(), child);
                 LOG.warn(
@@ -512,7 +507,7 @@ public final class FilterRollout {
         }
 
         private void update(Set<String> added, Set<String> removed, DeclaredFilter replaced) {
-            source.updateFilterHistory(child, added, removed, replaced.text(), own.text());
+            histories.updateFilterHistory(child, added, removed, replaced.text(), own.text());
             notes.removeAll(removed);
             notes.addAll(added);
             current = current.equals(replaced.text()) ? own.text() : current;

@@ -9,7 +9,7 @@ import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Leases.Node;
 import dev.fanout.internal.store.Leases.Survey;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.Announcements;
 import dev.fanout.internal.topology.DeclaredFilter;
 import dev.fanout.internal.topology.EngineConfig;
@@ -32,7 +32,7 @@ import java.util.stream.Collectors;
  */
 public final class HandlerMonitor {
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final FilterRollout filters;
     private final Duration leaseLength;
     private final Duration validity;
@@ -41,7 +41,7 @@ public final class HandlerMonitor {
     private final Map<String, Long> unattachedSince = new HashMap<>();
     private List<Problem> reported = List.of();
 
-    public HandlerMonitor(Store<?> store, EngineConfig<?> config, FilterRollout filters, OutdatedRoutes routes) {
+    public HandlerMonitor(Storage<?> store, EngineConfig<?> config, FilterRollout filters, OutdatedRoutes routes) {
         this.store = store;
         this.filters = filters;
         this.leaseLength = config.settings().leaseLength();

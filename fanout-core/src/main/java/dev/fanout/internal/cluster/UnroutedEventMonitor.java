@@ -4,14 +4,11 @@ package dev.fanout.internal.cluster;
 import dev.fanout.internal.append.OutdatedRoutes;
 import dev.fanout.internal.bridge.HandlerDeclarations.Handler;
 import dev.fanout.internal.problem.ProblemKind;
-import dev.fanout.internal.store.AddedRoutes;
-import dev.fanout.internal.store.AddedRoutes.Route;
 import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Leases.Survey;
-import dev.fanout.internal.store.LogProbes;
-import dev.fanout.internal.store.ParkedSelections;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Lifecycle.AddedRoute;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -35,14 +32,14 @@ final class UnroutedEventMonitor {
     /** The records to check per partition and survey. */
     private static final int BATCH_SIZE = 5_000;
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Map<Handler, Set<String>> eventTypes = new LinkedHashMap<>();
     private final Map<StreamPartition, Long> checked = new HashMap<>();
     private final OutdatedRoutes routes;
-    private final List<Route> added = new ArrayList<>();
+    private final List<AddedRoute> added = new ArrayList<>();
     private Instant since = Instant.EPOCH;
 
-    UnroutedEventMonitor(Store<?> store, OutdatedRoutes routes) {
+    UnroutedEventMonitor(Storage<?> store, OutdatedRoutes routes) {
         this.routes = routes;
         this.store = store;
     }
@@ -52,10 +49,10 @@ final class UnroutedEventMonitor {
     }
 
     void starting() {
-        store.extension(AddedRoutes.class).ifPresent(opened -> added.addAll(opened.added()));
+        added.addAll(store.lifecycle().addedRoutes());
         if (!eventTypes.isEmpty() || !added.isEmpty()) {
             checked.putAll(store.leases().survey().heads());
-            store.extension(ParkedSelections.class).ifPresent(clock -> since = clock.now());
+            since = store.parked().now();
         }
     }
 
@@ -72,7 +69,7 @@ final class UnroutedEventMonitor {
     }
 
     /** Returns whether it has reported the route. It does so once, because the other process may select its streams on purpose. */
-    private boolean check(Route route, Layout layout, StreamPartition partition, long from, long to) {
+    private boolean check(AddedRoute route, Layout layout, StreamPartition partition, long from, long to) {
         String type = route.entityType();
         Layout.Stream own = layout.stream(route.stream()).orElse(null);
         if (own != null
@@ -82,10 +79,7 @@ final class UnroutedEventMonitor {
                 && layout.stream(partition.stream())
                         .filter(other -> other.entityTypes().contains(type))
                         .isPresent()
-                && store.extension(LogProbes.class)
-                        .filter(probes ->
-                                probes.hasUnroutedEntities(partition, from, to, Set.of(type), own.no(), since))
-                        .isPresent()
+                && store.logProbes().hasUnroutedEntities(partition, from, to, Set.of(type), own.no(), since)
                 && !Inclusions.roots(own.no(), Inclusions.sources(store)).contains(partition.stream())) {
             var others = layout.stream(partition.stream()).stream().toList();
             routes.report(own, type, others);
@@ -108,9 +102,7 @@ final class UnroutedEventMonitor {
                 || Collections.disjoint(other.entityTypes(), handler.entityTypes())) {
             return;
         }
-        if (store.extension(LogProbes.class)
-                .filter(probes -> probes.hasUnrouted(partition, from, to, types, own.no(), since))
-                .isPresent()) {
+        if (store.logProbes().hasUnrouted(partition, from, to, types, own.no(), since)) {
             String cause = "the handler has missed events that a process appended to stream '" + other.name()
                     + "' but not to '" + own.name()
                     + "', since " + since.truncatedTo(ChronoUnit.SECONDS)

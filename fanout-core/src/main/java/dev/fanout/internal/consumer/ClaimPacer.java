@@ -26,7 +26,6 @@ final class ClaimPacer {
 
     private final int concurrency;
     private final Duration poll;
-    private final QueuePoller.Watch watch;
     private final Backoff idleBackoff;
 
     private int claimSize;
@@ -41,10 +40,9 @@ final class ClaimPacer {
     /** When to look for the items of other processes. An earlier step claims only if this process knows a reason. */
     private long pollAt;
 
-    ClaimPacer(int concurrency, Duration poll, QueuePoller.Watch watch, Platform platform) {
+    ClaimPacer(int concurrency, Duration poll, Platform platform) {
         this.concurrency = concurrency;
         this.poll = poll;
-        this.watch = watch;
         this.idleBackoff = new Backoff(platform, FIRST_POLL, poll);
         this.claimSize = concurrency;
         this.pollAt = platform.nanoTime();
@@ -105,9 +103,7 @@ final class ClaimPacer {
     private long pollAfter(int empty) {
         boolean isRegular =
                 empty >= QUIET || FIRST_POLL.multipliedBy(1L << (empty - 1)).compareTo(poll) >= 0;
-        return isRegular && watch.isShared()
-                ? NO_POLL
-                : idleBackoff.delay(empty).toNanos();
+        return isRegular ? NO_POLL : idleBackoff.delay(empty).toNanos();
     }
 
     /**

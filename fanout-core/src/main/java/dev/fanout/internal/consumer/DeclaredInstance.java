@@ -18,7 +18,7 @@ import dev.fanout.internal.store.FilterHistories;
 import dev.fanout.internal.store.Leases.Node;
 import dev.fanout.internal.store.Queues.Registration;
 import dev.fanout.internal.store.Queues.Subscription;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.Announcements;
 import dev.fanout.internal.topology.Filters;
 import java.time.Duration;
@@ -67,7 +67,7 @@ final class DeclaredInstance {
     private final InstanceSpec spec;
     private final boolean allTenants;
     private final boolean takesOver;
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Settings settings;
     private final Supplier<List<Node>> nodes;
 
@@ -110,7 +110,7 @@ final class DeclaredInstance {
             String queue,
             Registration registration,
             DeclaredTenants tenants,
-            Store<?> store,
+            Storage<?> store,
             Settings settings,
             Supplier<List<Node>> nodes) {
         this.queue = queue;
@@ -119,7 +119,7 @@ final class DeclaredInstance {
         this.allTenants = tenants != DeclaredTenants.ONE;
         this.takesOver = tenants == DeclaredTenants.ALL;
         this.store = store;
-        this.histories = store.extension(FilterHistories.class).orElseThrow();
+        this.histories = store.filterHistories();
         this.settings = settings;
         this.nodes = nodes;
         this.found = spec.filter();

@@ -9,12 +9,10 @@ import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerRunner;
-import dev.fanout.internal.store.InstanceProbes;
 import dev.fanout.internal.store.Leases.Node;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Queues.Registration;
-import dev.fanout.internal.store.Store;
-import java.util.Collections;
+import dev.fanout.internal.store.Storage;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,7 +23,7 @@ import java.util.stream.Collectors;
 /** Holds the instances that this process declares, and reconciles their stored filters five times per lease. Thread-safe. */
 public final class DeclaredInstances implements Worker {
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Settings settings;
     private final NodeCapabilities capabilities;
     private final BooleanSupplier isNode;
@@ -42,7 +40,7 @@ public final class DeclaredInstances implements Worker {
      * @param alive supplies the live nodes while this process is a node
      */
     public DeclaredInstances(
-            Store<?> store,
+            Storage<?> store,
             Settings settings,
             NodeCapabilities capabilities,
             BooleanSupplier isNode,
@@ -152,11 +150,11 @@ public final class DeclaredInstances implements Worker {
             return NextStep.ON_SIGNAL;
         }
         List<DeclaredInstance> instances = List.copyOf(all.values());
-        List<Long> changes = store.extension(InstanceProbes.class)
-                .filter(any -> instances.size() > 1)
-                .map(probes -> probes.latestChanges(
-                        instances.stream().map(DeclaredInstance::queue).toList()))
-                .orElse(Collections.nCopies(instances.size(), -1L));
+        List<Long> changes = instances.size() > 1
+                ? store.claims()
+                        .latestChanges(
+                                instances.stream().map(DeclaredInstance::queue).toList())
+                : List.of(-1L);
         for (int i = 0; i < instances.size(); i++) {
             instances.get(i).reconcile(isNode.getAsBoolean(), changes.get(i));
         }

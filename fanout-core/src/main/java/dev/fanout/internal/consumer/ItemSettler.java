@@ -16,7 +16,7 @@ import dev.fanout.internal.store.Claims.InstanceQueue;
 import dev.fanout.internal.store.ItemRetries;
 import dev.fanout.internal.store.ItemRetries.Requeued;
 import dev.fanout.internal.store.Queues;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -36,7 +36,7 @@ public final class ItemSettler {
     private final String queue;
     private final Claims claims;
     private final Queues queues;
-    private final @Nullable ItemRetries itemRetries;
+    private final ItemRetries itemRetries;
     private final Supplier<FailurePolicy> retryPolicy;
     private final Settings settings;
     private final Backoff backoff;
@@ -46,7 +46,7 @@ public final class ItemSettler {
 
     ItemSettler(
             String queue,
-            Store<?> store,
+            Storage<?> store,
             Supplier<FailurePolicy> retryPolicy,
             Settings settings,
             DepthMonitor depths,
@@ -55,7 +55,7 @@ public final class ItemSettler {
         this.queue = queue;
         this.claims = store.claims();
         this.queues = store.queues();
-        this.itemRetries = store.extension(ItemRetries.class).orElse(null);
+        this.itemRetries = store.itemRetries();
         this.retryPolicy = retryPolicy;
         this.settings = settings;
         this.backoff = new Backoff(store.platform(), settings.retryBackoff(), settings.retryBackoffCap());
@@ -114,7 +114,7 @@ public final class ItemSettler {
         List<Claim> redelivered = items.map(ClaimedItem::claim)
                 .filter(claim -> claim.attempt() > 1)
                 .toList();
-        return itemRetries == null || redelivered.isEmpty() ? Map.of() : itemRetries.requeued(redelivered);
+        return redelivered.isEmpty() ? Map.of() : itemRetries.requeued(redelivered);
     }
 
     /**
@@ -126,10 +126,10 @@ public final class ItemSettler {
      */
     Optional<Duration> nextTransientRetry(ClaimedItem item, Outcome failure, boolean isLast) {
         FailurePolicy policy = retryPolicy.get();
-        if (itemRetries != null && isLast && policy.keepsItemOnSchedule(failure) && isFifo(item.line())) {
+        if (isLast && policy.keepsItemOnSchedule(failure) && isFifo(item.line())) {
             return policy.intervalInPlace(itemRetries.countTransientFailure(item.claim()) - 1);
         }
-        if (itemRetries == null || !policy.isRetriedAutomatically(failure)) {
+        if (!policy.isRetriedAutomatically(failure)) {
             return Optional.empty();
         }
         int retry = itemRetries.countTransientFailure(item.claim()) - settings.attempts();
@@ -146,7 +146,7 @@ public final class ItemSettler {
 
     /** Stores that some instances have begun to fail, or that they work again. */
     void markFailing(List<InstanceQueue> lines, boolean fails) {
-        if (itemRetries != null && !lines.isEmpty()) {
+        if (!lines.isEmpty()) {
             itemRetries.markFailing(Lines.numbers(lines), fails);
         }
     }

@@ -8,11 +8,11 @@ import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerRunner;
-import dev.fanout.internal.store.InstanceProbes;
-import dev.fanout.internal.store.InstanceProbes.Contents;
-import dev.fanout.internal.store.InstanceProbes.Target;
+import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.Claims.Contents;
+import dev.fanout.internal.store.Claims.Target;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -27,18 +27,15 @@ final class QueuePoller implements Worker {
     /** A consumer notices a pause after at most this long, whatever the poll interval. */
     static final Duration MAX_AGE = Duration.ofSeconds(2);
 
-    /** What a store without probes may always hold. */
-    private static final Contents UNKNOWN = new Contents(true, false, false, 1);
-
-    private final @Nullable InstanceProbes probes;
+    private final Claims claims;
     private final QueueItemEventCache itemEventCache;
     private final Platform platform;
     private final Backoff interval;
     private final WorkerRunner runner;
     private final CopyOnWriteArrayList<Watch> watches = new CopyOnWriteArrayList<>();
 
-    QueuePoller(Store<?> store, Duration poll, QueueItemEventCache itemEventCache, DatabaseOutageTracker outages) {
-        this.probes = store.extension(InstanceProbes.class).orElse(null);
+    QueuePoller(Storage<?> store, Duration poll, QueueItemEventCache itemEventCache, DatabaseOutageTracker outages) {
+        this.claims = store.claims();
         this.itemEventCache = itemEventCache;
         this.platform = store.platform();
         this.interval = new Backoff(platform, poll, poll);
@@ -63,9 +60,8 @@ final class QueuePoller implements Worker {
 
     private void read(List<Watch> some) {
         long now = platform.nanoTime();
-        List<Contents> found = probes == null
-                ? List.of(UNKNOWN)
-                : probes.contents(some.stream().map(watch -> watch.target).toList());
+        List<Contents> found =
+                claims.contents(some.stream().map(watch -> watch.target).toList());
         itemEventCache.dropIfStale();
         for (int i = 0; i < some.size(); i++) {
             some.get(i).update(found.get(i), now);
@@ -105,11 +101,6 @@ final class QueuePoller implements Worker {
             readAt = at;
         }
 
-        /** Returns whether the consumer can leave its regular polls to the poller. */
-        boolean isShared() {
-            return probes != null;
-        }
-
         /** Returns whether the last poll found several instances. */
         boolean hasSeveralInstances() {
             Contents known = contents;
@@ -118,7 +109,7 @@ final class QueuePoller implements Worker {
 
         /** Returns whether a poll has found a reason to claim since {@link #served}. */
         boolean isDue() {
-            return due && isShared();
+            return due;
         }
 
         /** A consumer without a free thread would claim ahead, and keep those items from idle consumers. */
@@ -156,7 +147,7 @@ final class QueuePoller implements Worker {
         }
 
         private synchronized void join() {
-            if (isShared() && !closed && watches.addIfAbsent(this)) {
+            if (!closed && watches.addIfAbsent(this)) {
                 runner.signal();
             }
         }

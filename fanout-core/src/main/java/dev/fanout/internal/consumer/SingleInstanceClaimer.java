@@ -4,7 +4,7 @@ package dev.fanout.internal.consumer;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.Queue.Item;
 import dev.fanout.internal.store.Claims.InstanceQueue;
-import dev.fanout.internal.store.InstanceProbes.NextClaim;
+import dev.fanout.internal.store.Claims.NextClaim;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

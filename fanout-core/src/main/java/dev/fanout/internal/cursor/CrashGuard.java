@@ -88,7 +88,7 @@ final class CrashGuard {
         this.threads = mode.target().threads();
         this.timeout = timeout;
         this.strictOrder = strictOrder;
-        this.notes = mode.callsProjection() ? partition.extension(CrashNotes.class) : null;
+        this.notes = mode.callsProjection() ? partition.storage().crashNotes() : null;
         this.nodeSuspect = nodeSuspect;
         this.lastCallDelay =
                 new Deadline(partition.now(), partition.settings().leaseLength().multipliedBy(2));

@@ -11,16 +11,14 @@ import dev.fanout.internal.store.EventDiscards.Discard;
 import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.LogRecord;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Answers the requests to give up single events of a partition, and knows which events are given up. Those are admitted to the
@@ -38,7 +36,7 @@ final class DiscardedEvents {
     private final Window window;
     private final PendingRetries retries;
     private final Attachment attachment;
-    private final @Nullable EventDiscards store;
+    private final EventDiscards store;
     private final Set<Key> accepted = new HashSet<>();
 
     /** Initially true, because an earlier owner may have accepted a request. */
@@ -52,7 +50,7 @@ final class DiscardedEvents {
         this.window = window;
         this.retries = retries;
         this.attachment = partition.attachment();
-        this.store = partition.extension(EventDiscards.class);
+        this.store = partition.storage().eventDiscards();
         this.readAt = partition.now();
     }
 
@@ -74,14 +72,13 @@ final class DiscardedEvents {
 
     /** Reads and answers the requests, if there may be any. MUST precede every admission. */
     void answer(Runnable onRequeue) {
-        if (store == null || !(requested.getAndSet(false) || isPollDue())) {
+        if (!(requested.getAndSet(false) || isPollDue())) {
             return;
         }
         readAt = partition.now();
         try {
             for (Discard discard : store.discards(attachment)) {
-                if (discard.accepted()
-                        || (discard.partition() == cursor.partition() && accepts(store, discard, onRequeue))) {
+                if (discard.accepted() || (discard.partition() == cursor.partition() && accepts(discard, onRequeue))) {
                     accepted.add(new Key(discard.entityNo(), discard.version()));
                     if (retries.contains(discard.entityNo(), discard.version())) {
                         retries.end(discard.entityNo());
@@ -101,14 +98,14 @@ final class DiscardedEvents {
                         >= partition.settings().reconcileInterval().toNanos();
     }
 
-    private boolean accepts(EventDiscards discards, Discard discard, Runnable onRequeue) {
+    private boolean accepts(Discard discard, Runnable onRequeue) {
         Gate gate = cursor.gate(discard.entityNo());
         boolean isApplied = gate.version() >= discard.version();
         if (!isApplied && window.contains(discard.entityNo())) {
             request();
             return false;
         }
-        Store<?> whole = Objects.requireNonNull(partition.store().store());
+        Storage<?> whole = partition.storage();
         boolean fails = gate.parked()
                 ? whole.parked()
                         .find(attachment, discard.entity())
@@ -118,7 +115,7 @@ final class DiscardedEvents {
         // A call of an earlier owner may have hung.
         fails = fails || FailureFacts.hung(whole, attachment, discard.entity(), discard.version());
         if (isApplied || !fails) {
-            discards.remove(attachment, discard);
+            store.remove(attachment, discard);
             return false;
         }
         if (gate.parked()) {
@@ -126,6 +123,6 @@ final class DiscardedEvents {
             partition.requeue(discard.entity());
             onRequeue.run();
         }
-        return discards.accept(partition.lease(), attachment, discard);
+        return store.accept(partition.lease(), attachment, discard);
     }
 }

@@ -15,7 +15,7 @@ import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.Cursors.ParkedRecord;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.LogRecord;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.EntityOrder;
 import java.time.Duration;
 import java.util.HashMap;
@@ -86,10 +86,9 @@ public final class OrderMonitor {
 
     /** Ends the warning of a child that declares that it joins nothing, once per takeover. */
     void endIfWaived() {
-        Store<?> store = partition.store().store();
-        if (endsStoredWarning && store != null) {
+        if (endsStoredWarning) {
             resolve(
-                    store,
+                    partition.storage(),
                     Stream.concat(Stream.of(attachment.declared()), attachment.formerNames().stream()),
                     0,
                     attachment.generation());
@@ -98,7 +97,7 @@ public final class OrderMonitor {
     }
 
     /** Ends the warnings of some generations of a child, under each of its names. */
-    public static void resolve(Store<?> store, Stream<String> names, int firstGeneration, int lastGeneration) {
+    public static void resolve(Storage<?> store, Stream<String> names, int firstGeneration, int lastGeneration) {
         Set<String> subjects = names.flatMap(name -> IntStream.rangeClosed(firstGeneration, lastGeneration)
                         .mapToObj(generation -> IncompleteRebuilds.subject(name, generation)))
                 .collect(Collectors.toSet());
@@ -125,7 +124,7 @@ public final class OrderMonitor {
     void before(Call call) {
         start();
         for (long entity : resumed) {
-            partition.store().parked().events(attachment, entity, 1, 1).forEach(next -> failed(next, true));
+            partition.storage().parked().events(attachment, entity, 1, 1).forEach(next -> failed(next, true));
         }
         resumed.clear();
         if (!ordered || (behind.isEmpty() && call.keepsOrder() && warning == null)) {
@@ -207,8 +206,8 @@ public final class OrderMonitor {
     }
 
     private void start() {
-        Store<?> store = partition.store().store();
-        if (started || store == null) {
+        Storage<?> store = partition.storage();
+        if (started) {
             return;
         }
         EntityOrder kind = order.get();
@@ -250,7 +249,7 @@ public final class OrderMonitor {
     }
 
     /** Stores the warning for a cause that no single call shows. */
-    public static void report(Store<?> store, Attachment attachment, String cause) {
+    public static void report(Storage<?> store, Attachment attachment, String cause) {
         store.lag().report(problem(attachment, cause), ProblemKind.UNTIL_RESOLVED);
     }
 

@@ -177,7 +177,7 @@ final class PendingRetries {
         Map<Long, Long> failed = new HashMap<>(tracker.failedVersions());
         failed.putAll(pausedBy);
         if (!failed.isEmpty()) {
-            partition.store().erasureEvidence().erasedVersions(failed.keySet()).forEach((entity, erased) -> {
+            partition.storage().erasures().erasedVersions(failed.keySet()).forEach((entity, erased) -> {
                 if (failed.getOrDefault(entity, erased) < erased) {
                     end(entity);
                 }

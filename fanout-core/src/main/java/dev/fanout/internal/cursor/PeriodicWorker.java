@@ -15,7 +15,6 @@ import dev.fanout.internal.store.PendingChanges;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a child's {@link PeriodicWork} between the steps of its cursor, and so under the child's lease.
@@ -31,9 +30,7 @@ public final class PeriodicWorker extends ForwardingWorker {
     private static final long SHORTEST_PAUSE = Duration.ofMillis(2).toNanos();
     private static final long LONGEST_PAUSE = Duration.ofDays(1).toNanos();
 
-    /** Null if a wrapper hides the store's extensions. Each poll then resolves a batch. */
-    private final @Nullable PendingChanges changes;
-
+    private final PendingChanges changes;
     private final PeriodicWork work;
     private final OwnedPartition partition;
     private final Runnable signal;
@@ -50,7 +47,7 @@ public final class PeriodicWorker extends ForwardingWorker {
     PeriodicWorker(
             Worker cursor, PeriodicWork work, OwnedPartition partition, CursorReporter reporter, Runnable signal) {
         super(cursor);
-        this.changes = partition.extension(PendingChanges.class);
+        this.changes = partition.storage().pendingChanges();
         this.work = work;
         this.partition = partition;
         this.signal = signal;
@@ -129,7 +126,7 @@ public final class PeriodicWorker extends ForwardingWorker {
     /** Returns whether changes may exist, and otherwise schedules the next poll. The runner reports an outage. */
     private boolean probe(String topic) {
         try {
-            if (changes == null || changes.exist(topic)) {
+            if (changes.exist(topic)) {
                 return true;
             }
             failures = 0;

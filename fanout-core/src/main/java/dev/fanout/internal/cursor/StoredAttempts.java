@@ -24,7 +24,7 @@ final class StoredAttempts {
 
     private final OwnedPartition partition;
     private final AttemptLimit limit;
-    private final @Nullable EventAttempts store;
+    private final EventAttempts store;
     private final Deque<Long> exhausted = new ArrayDeque<>();
     private boolean checksPartition;
     private boolean hasParked;
@@ -33,7 +33,7 @@ final class StoredAttempts {
     StoredAttempts(OwnedPartition partition, AttemptLimit limit) {
         this.partition = partition;
         this.limit = limit;
-        this.store = partition.extension(EventAttempts.class);
+        this.store = partition.storage().eventAttempts();
         reset();
     }
 
@@ -55,14 +55,11 @@ final class StoredAttempts {
     }
 
     boolean hasWork() {
-        return !exhausted.isEmpty() || (store != null && hasParked && !isLimitStored);
+        return !exhausted.isEmpty() || (hasParked && !isLimitStored);
     }
 
     /** Ends the attempts that are used up. MUST precede the reading of requests. If the store fails, the next call continues. */
     void endExhausted() {
-        if (store == null) {
-            return;
-        }
         // A child without a limit pays for removing a former one only if it parks.
         if (!isLimitStored && (limit.isDeclared() || hasParked)) {
             store.storeLimit(partition.attachment(), limit);
@@ -83,11 +80,6 @@ final class StoredAttempts {
         // A discard can stop short of the failed event, which then MUST keep its count.
         if (request.wish() != Action.REQUEUE && !limit.isDeclared()) {
             return Optional.empty();
-        }
-        if (store == null) {
-            return partition.store().parked().attempts(partition.attachment(), request).entrySet().stream()
-                    .findFirst()
-                    .map(last -> new Count(last.getKey(), last.getValue(), null, true));
         }
         return store.count(partition.attachment(), request.entityNo());
     }

@@ -410,7 +410,7 @@ final class WindowReader {
         if (cursor.position() != front) {
             return false;
         }
-        Parked parked = partition.store().parked();
+        Parked parked = partition.storage().parked();
         window.lose(front, end, (from, to) -> parked.count(partition.attachment(), partition.number(), from, to));
         front = end;
         return true;

@@ -5,10 +5,9 @@ import dev.fanout.ChildSpec;
 import dev.fanout.Filter;
 import dev.fanout.internal.store.Cursors.Gate;
 import dev.fanout.internal.store.Cursors.ParkedRecord;
-import dev.fanout.internal.store.ErasureEvidence.OfChild;
+import dev.fanout.internal.store.Erasures.OfChild;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.LogRecord;
-import dev.fanout.internal.store.Store;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.topology.DeclaredFilter;
 import dev.fanout.internal.topology.ErasedTypeMatcher;
@@ -92,17 +91,17 @@ public final class ChildTombstoneRouter {
             evidence = Map.of();
             return;
         }
-        evidence = partition.store().erasureEvidence().ofChild(partition.attachment(), erased);
+        evidence = partition.storage().erasures().ofChild(partition.attachment(), erased);
         // The cached gates include a checkpoint that is not written yet.
         gates = cursorState.gates(erased);
         boolean readsLog = isExternal && !partition.readsHistory();
-        Store<?> store = partition.store().store();
-        if (readsLog && !hasUntrackedDeliveries && store != null) {
-            hasUntrackedDeliveries = ForeignVersionDetector.isRepartitioned(store, partition.attachment());
+        if (readsLog && !hasUntrackedDeliveries) {
+            hasUntrackedDeliveries =
+                    ForeignVersionDetector.isRepartitioned(partition.storage(), partition.attachment());
         }
         if (readsLog && hasUntrackedDeliveries) {
             long elapsed = partition.now() - trackedSince;
-            trackedSinceByDatabase = partition.store().clock().get().minusNanos(elapsed);
+            trackedSinceByDatabase = partition.storage().retention().now().minusNanos(elapsed);
         }
     }
 

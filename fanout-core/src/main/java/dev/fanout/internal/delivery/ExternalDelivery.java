@@ -17,13 +17,13 @@ import org.jspecify.annotations.Nullable;
  * the new owner's data with older data.
  *
  * @param context opened on the thread that calls the projection; all events of a batch then have one tenant
- * @param detector examines version conflicts; null to ignore them
+ * @param detector examines version conflicts
  */
 public record ExternalDelivery(
         Projection projection,
         ProjectionInvoker invoker,
         @Nullable DeliveryContext context,
-        @Nullable ForeignVersionDetector detector)
+        ForeignVersionDetector detector)
         implements BatchDelivery {
 
     @Override
@@ -31,14 +31,12 @@ public record ExternalDelivery(
         if (!batch.slice().mayStart()) {
             return DeliveryResult.NOT_CALLED;
         }
-        ForeignVersionDetector.Conflicts found = detector == null ? null : detector.begin(batch.records());
-        Scope scope = new Scope(batch.attempts(), found == null ? (event, stored) -> {} : found::add);
+        ForeignVersionDetector.Conflicts found = detector.begin(batch.records());
+        Scope scope = new Scope(batch.attempts(), found::add);
         DeliveryResult result = batch.isPerEvent()
                 ? new EventLoop(invoker, projection::apply, context, batch).run(scope)
                 : invoker.call(batch.events(), this::applyInContext, scope, batch.clock());
-        if (detector != null && found != null) {
-            detector.end(found);
-        }
+        detector.end(found);
         return result;
     }
 
@@ -51,8 +49,6 @@ public record ExternalDelivery(
 
     @Override
     public void beforeCheckpoint() {
-        if (detector != null) {
-            detector.report();
-        }
+        detector.report();
     }
 }

@@ -12,7 +12,7 @@ import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.LogRecord;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -49,7 +49,7 @@ public final class ForeignVersionDetector {
         }
     }
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Attachment attachment;
     private final OwnedPartition partition;
     private final boolean isFirstOwner;
@@ -64,7 +64,7 @@ public final class ForeignVersionDetector {
     private Instant newestDelivered = Instant.MIN;
 
     /** Creates the detector of one partition. */
-    public ForeignVersionDetector(Store<?> store, OwnedPartition partition) {
+    public ForeignVersionDetector(Storage<?> store, OwnedPartition partition) {
         this.store = store;
         this.attachment = partition.attachment();
         this.partition = partition;
@@ -76,7 +76,7 @@ public final class ForeignVersionDetector {
     }
 
     /** Ends the report of a generation that was emptied or dropped. */
-    public static void resolve(Store<?> store, String child, int generation) {
+    public static void resolve(Storage<?> store, String child, int generation) {
         store.lag().resolve(ProblemKind.FOREIGN_VERSION.id(), IncompleteRebuilds.subject(child, generation));
     }
 
@@ -161,9 +161,7 @@ public final class ForeignVersionDetector {
                 .toList();
         AuditRecords.Scope scope = new AuditRecords.Scope(attachment.stream(), attachment.no(), List.of());
         Map<EntityRef, Long> versions = new HashMap<>();
-        AuditRecords.of(store)
-                .ifPresent(records -> records.entities(scope, entities, false)
-                        .forEach(state -> versions.put(state.entity(), state.version())));
+        store.audits().entities(scope, entities, false).forEach(state -> versions.put(state.entity(), state.version()));
         return withHigherVersion.stream()
                 .filter(conflict -> {
                     Event event = conflict.event();
@@ -191,7 +189,7 @@ public final class ForeignVersionDetector {
     }
 
     /** A crash can undo a publication that an old partition has delivered. A new partition then receives the event. */
-    static boolean isRepartitioned(Store<?> store, Attachment attachment) {
+    static boolean isRepartitioned(Storage<?> store, Attachment attachment) {
         return store.leases().survey().layout().stream(attachment.stream())
                 .filter(Layout.Stream::isRepartitioned)
                 .isPresent();

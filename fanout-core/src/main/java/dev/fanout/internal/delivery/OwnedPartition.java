@@ -10,9 +10,8 @@ import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Parked.Action;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /** One partition of a child under one lease, with the store and the limits that apply to it. Holds no delivery state. */
 public record OwnedPartition(
@@ -47,13 +46,12 @@ public record OwnedPartition(
         return !store.source().canLookAhead();
     }
 
-    public <E> @Nullable E extension(Class<E> type) {
-        Store<?> whole = store.store();
-        return whole == null ? null : whole.extension(type).orElse(null);
+    public Storage<?> storage() {
+        return store.storage();
     }
 
     /** Stores a request to redeliver a parked entity. */
     public void requeue(EntityRef entity) {
-        store.parked().request(attachment, Optional.of(entity), Action.REQUEUE);
+        storage().parked().request(attachment, Optional.of(entity), Action.REQUEUE);
     }
 }

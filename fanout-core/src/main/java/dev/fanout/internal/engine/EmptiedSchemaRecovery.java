@@ -4,19 +4,19 @@ package dev.fanout.internal.engine;
 import dev.fanout.StartRefusedException;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.EmptiedSchemas;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 
 /** Opens the store again after its tables were emptied, and reports in the status if it refuses. Thread-safe. */
 final class EmptiedSchemaRecovery {
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Duration reportValidity;
     private final Runnable reopen;
     private boolean unfinished;
     private int refusals;
 
-    EmptiedSchemaRecovery(Store<?> store, Duration reconcileInterval, Runnable reopen) {
+    EmptiedSchemaRecovery(Storage<?> store, Duration reconcileInterval, Runnable reopen) {
         this.store = store;
         this.reportValidity = reconcileInterval.multipliedBy(2).plusSeconds(5);
         this.reopen = reopen;
@@ -30,7 +30,7 @@ final class EmptiedSchemaRecovery {
     synchronized boolean run(boolean suspected) {
         unfinished = unfinished
                 || ((suspected || refusals > 0)
-                        && store.extension(EmptiedSchemas.class)
+                        && store.emptiedSchemas()
                                 .filter(EmptiedSchemas::isEmptiedSinceOpen)
                                 .isPresent());
         if (!unfinished) {

@@ -3,7 +3,7 @@ package dev.fanout.internal.engine;
 
 import dev.fanout.Settings;
 import dev.fanout.internal.store.Erasures;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.EngineConfig;
 import java.time.Duration;
@@ -27,7 +27,7 @@ public final class ErasureMonitor {
     private static final Duration LONGEST_HANDLER = Duration.ofDays(365);
     private static final long UNKNOWN = -1;
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Settings settings;
     private final Runnable dropEvents;
     private final Runnable notifyWorkers;
@@ -36,7 +36,7 @@ public final class ErasureMonitor {
     private boolean notificationDue;
     private long earliestNotification;
 
-    ErasureMonitor(Store<?> store, Settings settings, Runnable dropEvents, Runnable notifyWorkers) {
+    ErasureMonitor(Storage<?> store, Settings settings, Runnable dropEvents, Runnable notifyWorkers) {
         this.store = store;
         this.settings = settings;
         this.dropEvents = dropEvents;
@@ -71,6 +71,7 @@ public final class ErasureMonitor {
     /** Clears late failure causes. Sends no statement if nothing was ever erased. */
     void sweep(EngineConfig<?> config, ChildRegistry<?> children) {
         if (known > 0) {
+            store.lifecycle().checkMayErase();
             clearCauses(store.erasures(), config, children);
         }
     }

@@ -11,7 +11,7 @@ import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.EngineConfig;
 import java.util.List;
 import java.util.Optional;
@@ -40,7 +40,7 @@ final class LayoutCache<T> {
     /** The time after which every process uses a new route. Includes half a second for a survey's response. */
     static final long ROUTE_PROPAGATION = FOLLOWED_MAX_AGE + TimeUnit.MILLISECONDS.toNanos(500);
 
-    private final Store<T> store;
+    private final Storage<T> store;
     private final EngineConfig<T> engineConfig;
     private final Platform platform;
     private final OutdatedRoutes outdatedRoutes;
@@ -57,7 +57,7 @@ final class LayoutCache<T> {
 
     private record CachedRoutes(AppendRoutingTable table, long at) {}
 
-    LayoutCache(Store<T> store, EngineConfig<T> engineConfig) {
+    LayoutCache(Storage<T> store, EngineConfig<T> engineConfig) {
         this.store = store;
         this.engineConfig = engineConfig;
         this.platform = store.platform();

@@ -20,7 +20,6 @@ import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases.Asked;
 import dev.fanout.internal.store.Leases.Node;
 import dev.fanout.internal.store.Leases.Survey;
-import dev.fanout.internal.store.Promotions;
 import dev.fanout.internal.store.StreamPartition;
 import java.util.List;
 import java.util.Map;
@@ -51,8 +50,7 @@ final class LocalCursors<T> {
         this.cursorStoreAccess = CursorStoreAccess.of(node.store());
         this.childRuntimeCache = childRuntimeCache;
         this.rebuilds = rebuilds;
-        this.witness =
-                new PromotionWitness(node.store().extension(Promotions.class).orElse(null));
+        this.witness = new PromotionWitness(node.store().promotions().orElse(null));
         this.context = context;
         this.logCache = new LogCache(context.settings());
     }

@@ -6,7 +6,7 @@ import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerRunner;
 import dev.fanout.internal.store.Layout;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.EngineConfig;
 import java.util.function.Supplier;
 
@@ -16,7 +16,7 @@ import java.util.function.Supplier;
  * @param layout supplies the layout as of the last survey
  */
 record NodeContext<T>(
-        Store<T> store,
+        Storage<T> store,
         EngineConfig<T> config,
         LeaseGuard leaseGuard,
         DatabaseOutageTracker databaseOutageTracker,

@@ -9,7 +9,7 @@ import dev.fanout.internal.store.Notifications;
 import dev.fanout.internal.store.Notifications.Awaited;
 import dev.fanout.internal.store.PendingChanges;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,7 +36,7 @@ public final class NotificationRouter implements Notifications.Listener, Pending
     private volatile Consumer<Set<Integer>> onStreamsPublished = streams -> {};
     private boolean listening;
 
-    NotificationRouter(Store<?> store) {
+    NotificationRouter(Storage<?> store) {
         this.wakes = store.notifications();
         this.platform = store.platform();
         this.remoteWaitCoordinator = new RemoteWaitCoordinator(waiterRegistry, wakes, platform);

@@ -11,11 +11,10 @@ import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
-import dev.fanout.internal.store.BoundedUnparking;
 import dev.fanout.internal.store.Layout;
-import dev.fanout.internal.store.ScheduledRetries;
-import dev.fanout.internal.store.ScheduledRetries.InstanceEntity;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Parked;
+import dev.fanout.internal.store.Parked.InstanceEntity;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.ChildRegistry;
 import java.time.Duration;
 import java.util.Comparator;
@@ -56,7 +55,7 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
     /** The time between polls while an entity waits for an automatic retry. */
     private static final Duration TRANSIENT_POLL = Duration.ofSeconds(3);
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Settings settings;
     private final ChildRegistry<?> children;
     private final Supplier<Layout> layout;
@@ -76,7 +75,7 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
      * @param onRequested runs after the worker has requeued entities
      */
     RetryScheduleWorker(
-            Store<?> store,
+            Storage<?> store,
             Settings settings,
             ChildRegistry<?> children,
             Supplier<Layout> layout,
@@ -119,12 +118,10 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
 
     /** Records that this node has begun to run a partition, and returns whether that needs a step. Thread-safe. */
     boolean tookOver(PartitionResource<?> partition) {
-        return FailurePolicy.of(partition.spec(), settings).retriesAtTakeover()
-                && store.extension(ScheduledRetries.class).isPresent()
-                && takenOver.add(partition);
+        return FailurePolicy.of(partition.spec(), settings).retriesAtTakeover() && takenOver.add(partition);
     }
 
-    private void retryTakenOver(ScheduledRetries retries) {
+    private void retryTakenOver(Parked retries) {
         // A partition stays in the queue if the store fails.
         for (PartitionResource<?> next = takenOver.peek(); next != null; next = takenOver.peek()) {
             int entities = retries.retryNow(
@@ -151,16 +148,10 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
 
     @Override
     public NextStep step() {
-        ScheduledRetries retries = store.extension(ScheduledRetries.class).orElse(null);
+        Parked retries = store.parked();
         Optional<Duration> shortest = policies().stream()
                 .flatMap(policy -> policy.schedule().stream())
                 .min(Comparator.naturalOrder());
-        if (retries == null) {
-            shortest.ifPresent(any -> LOG.warn(
-                    "retrySchedule has no effect on store={}; requeue by hand",
-                    store.getClass().getName()));
-            return NextStep.ON_SIGNAL;
-        }
         retryTakenOver(retries);
         boolean more = false;
         for (Layout.Attachment attachment : layout.get().attachments()) {
@@ -178,14 +169,14 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
                 : next;
     }
 
-    private NextStep pollTransient(ScheduledRetries retries) {
+    private NextStep pollTransient(Parked retries) {
         long now = store.platform().nanoTime();
         List<Duration> schedule = FailurePolicy.TRANSIENT_SCHEDULE;
         Deadline poll = transientPoll;
         boolean isDue = poll == null || poll.isExpired(now);
         if (isDue) {
             List<Integer> stored = retries.waiting(schedule.size(), FailurePolicy.STALE_AFTER).stream()
-                    .map(ScheduledRetries.Waiting::attachment)
+                    .map(Parked.Waiting::attachment)
                     .toList();
             waiting.keySet().retainAll(stored);
             stored.forEach(attachment -> waiting.putIfAbsent(attachment, new Recovery()));
@@ -209,7 +200,7 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
         return NextStep.after(wait);
     }
 
-    private void retryTransient(ScheduledRetries retries, Layout.Attachment attachment, List<Duration> schedule) {
+    private void retryTransient(Parked retries, Layout.Attachment attachment, List<Duration> schedule) {
         int entities = schedule.isEmpty()
                 ? 0
                 : retries.retryTransient(attachment, schedule, FailurePolicy.STALE_AFTER, BATCH_SIZE);
@@ -225,7 +216,7 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
     }
 
     /** Returns whether a batch was full. */
-    private boolean retry(ScheduledRetries retries, Layout.Attachment attachment, List<Duration> schedule) {
+    private boolean retry(Parked retries, Layout.Attachment attachment, List<Duration> schedule) {
         String child = attachment.child();
         int entities = retries.retryParked(attachment, schedule, BATCH_SIZE);
         int items = 0;
@@ -235,7 +226,7 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
             ofInstances = retries.takeDueInstanceEntities(child, schedule, INSTANCE_BATCH_SIZE);
         }
         for (InstanceEntity due : ofInstances) {
-            store.extension(BoundedUnparking.class).orElseThrow().unparkOnSchedule(child, due.instance(), due.entity());
+            store.boundedUnparking().unparkOnSchedule(child, due.instance(), due.entity());
         }
         if (entities + items + ofInstances.size() > 0) {
             LOG.info("requeued on schedule child={} entities={} items={}", child, entities + ofInstances.size(), items);

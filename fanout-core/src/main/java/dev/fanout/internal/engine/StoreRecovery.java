@@ -5,7 +5,7 @@ import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.store.Layout;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.DeclarationMapper;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -15,13 +15,13 @@ public final class StoreRecovery<T> {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(Engine.class);
 
-    private final Store<T> store;
+    private final Storage<T> store;
     private final EngineServices<T> services;
     private final Supplier<Optional<LocalNode<T>>> running;
     private final EmptiedSchemaRecovery emptiedSchema;
 
     StoreRecovery(
-            Store<T> store, Settings settings, EngineServices<T> services, Supplier<Optional<LocalNode<T>>> running) {
+            Storage<T> store, Settings settings, EngineServices<T> services, Supplier<Optional<LocalNode<T>>> running) {
         this.store = store;
         this.services = services;
         this.running = running;
@@ -61,7 +61,7 @@ public final class StoreRecovery<T> {
         services.declaredInstances().invalidate();
         invalidateCaches();
         try {
-            services.layoutCache().opened(store.open(services.declaration()));
+            services.layoutCache().opened(store.lifecycle().open(services.declaration()));
         } catch (StartRefusedException refused) {
             LOG.error("the restored database does not fit this process's declarations: {}", refused.getMessage());
         }
@@ -69,8 +69,9 @@ public final class StoreRecovery<T> {
 
     /** Registers everything that this process declares in an emptied schema. */
     private void reopen() {
-        Layout layout = store.open(DeclarationMapper.afterEmptying(
-                services.declaration(), services.childRegistry().all(), store.platform()));
+        Layout layout = store.lifecycle()
+                .open(DeclarationMapper.afterEmptying(
+                        services.declaration(), services.childRegistry().all(), store.platform()));
         services.childRegistry().all().forEach(child -> services.delayRollout().declare(child, layout));
         services.layoutCache().opened(layout);
         services.declaredInstances().declareAgain();

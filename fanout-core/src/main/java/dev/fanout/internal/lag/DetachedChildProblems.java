@@ -5,7 +5,7 @@ import dev.fanout.Status.Problem;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.Lag.Reading;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -31,7 +31,7 @@ public final class DetachedChildProblems {
     private DetachedChildProblems() {}
 
     /** Removes the problems of detached children from a reading, and follows renames. Queries the store only if there may be one. */
-    static Reading hide(Reading reading, Store<?> store) {
+    static Reading hide(Reading reading, Storage<?> store) {
         List<Problem> unattached = reading.problems().stream()
                 .filter(problem -> endsWithChild(problem) || RenamedChildProblems.followsRename(problem.kind()))
                 .filter(problem -> reading.places().stream()
@@ -60,7 +60,7 @@ public final class DetachedChildProblems {
     }
 
     /** Resolves the problems of deleted children. */
-    public static void resolve(Store<?> store, Set<String> children) {
+    public static void resolve(Storage<?> store, Set<String> children) {
         for (Problem problem : store.lag().read().problems()) {
             if (endsWithChild(problem) && children.contains(child(problem.subject()))) {
                 store.lag().resolve(problem.kind(), problem.subject());

@@ -6,7 +6,7 @@ import dev.fanout.internal.store.FailureFacts.Failure;
 import dev.fanout.internal.store.FailureFacts.Kind;
 import dev.fanout.internal.store.Lag.Failed;
 import dev.fanout.internal.store.Lag.Place;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StoredCauses;
 import java.time.Duration;
 import java.util.HashMap;
@@ -30,12 +30,12 @@ public final class HandlerOutageStatusStore {
 
     private static final long EXPIRY = REFRESH.multipliedBy(6).toNanos();
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private Map<String, Report> reports = Map.of();
 
     private record Report(Status.Failure failure, long firstSeen) {}
 
-    public HandlerOutageStatusStore(Store<?> store) {
+    public HandlerOutageStatusStore(Storage<?> store) {
         this.store = store;
     }
 
@@ -61,9 +61,9 @@ public final class HandlerOutageStatusStore {
     private void write(String queue, String text, Kind kind) {
         store.attachments().all().stream()
                 .filter(stored -> stored.attachment().child().equals(queue))
-                .forEach(stored -> PartitionFailureBuffer.write(
-                        store,
-                        List.of(new Failure(new Failed(stored.attachment().no(), 0, text), kind, null))));
+                .forEach(stored -> store.failureFacts()
+                        .failed(List.of(
+                                new Failure(new Failed(stored.attachment().no(), 0, text), kind, null))));
     }
 
     /** Returns whether a stored failure is the report of a starved queue. */

@@ -23,7 +23,7 @@ import dev.fanout.internal.store.Lag.Reading;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Platform;
 import dev.fanout.internal.store.PoolUsage;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -57,7 +57,7 @@ public final class LagMonitor implements Worker {
     /** A failure is stored at once, and further ones at most this often. */
     private static final long STORE_INTERVAL = Duration.ofSeconds(1).toNanos();
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Supplier<Optional<Layout>> layout;
     private final Predicate<Place> known;
     private final ListenOutageDetector listenOutageDetector;
@@ -93,7 +93,7 @@ public final class LagMonitor implements Worker {
      * @param warnings the throttle whose summaries the monitor flushes
      */
     public LagMonitor(
-            Store<?> store,
+            Storage<?> store,
             Supplier<Optional<Layout>> layout,
             Predicate<Place> known,
             BooleanSupplier listenLost,
@@ -105,7 +105,7 @@ public final class LagMonitor implements Worker {
             HandlerOutageStatusStore handlerOutageStatusStore) {
         this.handlerOutageStatusStore = handlerOutageStatusStore;
         this.failureBuffer = new PartitionFailureBuffer(warnings);
-        Optional<PoolUsage> pool = settings.poolLimiter() ? store.extension(PoolUsage.class) : Optional.empty();
+        Optional<PoolUsage> pool = settings.poolLimiter() ? store.poolUsage() : Optional.empty();
         this.handlerTimes = new HandlerTimes(new PoolLimiter(pool.orElse(null), platform));
         this.slowHandlerReporter = new SlowHandlerReporter(store, layout, handlerTimes, limits.late());
         this.leaseLength = settings.leaseLength();
@@ -183,7 +183,7 @@ public final class LagMonitor implements Worker {
         List<Failure> pending = failureBuffer.pending();
         if (!pending.isEmpty()) {
             storeAt = platform.nanoTime() + STORE_INTERVAL;
-            PartitionFailureBuffer.write(store, pending);
+            store.failureFacts().failed(pending);
             failureBuffer.stored(pending);
         }
     }

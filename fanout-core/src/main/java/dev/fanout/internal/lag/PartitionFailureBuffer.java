@@ -2,10 +2,8 @@
 package dev.fanout.internal.lag;
 
 import dev.fanout.internal.runtime.WarningThrottle;
-import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.FailureFacts.Failure;
 import dev.fanout.internal.store.Lag.Failed;
-import dev.fanout.internal.store.Store;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,15 +42,6 @@ public final class PartitionFailureBuffer {
         if (first) {
             onPending.run();
         }
-    }
-
-    /** Stores failures, with their facts if the store can hold them. */
-    static void write(Store<?> store, List<Failure> failures) {
-        store.extension(FailureFacts.class)
-                .ifPresentOrElse(
-                        facts -> facts.failed(failures),
-                        () -> store.lag()
-                                .failed(failures.stream().map(Failure::failed).toList()));
     }
 
     synchronized List<Failure> pending() {

@@ -5,7 +5,7 @@ import dev.fanout.Status.Problem;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.Layout.Attachment;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -68,7 +68,7 @@ public final class RenamedChildProblems {
     }
 
     /** Resolves a problem that was stored under a former name of the subject's child. */
-    public static void resolve(Store<?> store, String kind, String subject) {
+    public static void resolve(Storage<?> store, String kind, String subject) {
         if (followsRename(kind)) {
             String name = DetachedChildProblems.child(subject);
             for (Attachments.Stored stored : store.attachments().all()) {

@@ -10,7 +10,7 @@ import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.ratelimit.ThrottledChildren;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.LogRecord;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StoredCauses;
 import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
@@ -51,7 +51,7 @@ public final class SlowHandlerReporter {
 
     private static final long SAMPLE_BYTES = 1 << 20;
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Supplier<Optional<Layout>> layout;
     private final HandlerTimes times;
 
@@ -89,7 +89,7 @@ public final class SlowHandlerReporter {
         }
     }
 
-    SlowHandlerReporter(Store<?> store, Supplier<Optional<Layout>> layout, HandlerTimes times, Duration late) {
+    SlowHandlerReporter(Storage<?> store, Supplier<Optional<Layout>> layout, HandlerTimes times, Duration late) {
         this.layout = layout;
         this.store = store;
         this.times = times;

@@ -5,7 +5,7 @@ import dev.fanout.Status.Problem;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.store.Lag;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +32,7 @@ public final class StallReporter {
     private boolean stopped;
 
     /** Creates a reporter. {@code stall} returns the current problem, and must not block. */
-    public StallReporter(Store<?> store, Supplier<Optional<Problem>> stall) {
+    public StallReporter(Storage<?> store, Supplier<Optional<Problem>> stall) {
         this(store.lag(), store.platform(), () -> stall.get().stream().toList());
     }
 

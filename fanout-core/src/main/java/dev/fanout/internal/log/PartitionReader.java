@@ -4,7 +4,6 @@ package dev.fanout.internal.log;
 import dev.fanout.internal.runtime.BackgroundCall;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Log;
-import dev.fanout.internal.store.LogHeads;
 import dev.fanout.internal.store.LogProbes;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Platform;
@@ -33,8 +32,8 @@ public final class PartitionReader {
 
     private final StreamPartition partition;
     private final Duration delay;
-    private final Log log;
-    private final Optional<LogHeads> logHeads;
+    private final RecordSource log;
+    private final Optional<Log> logHeads;
     private final Supplier<Optional<LogProbes>> probes;
     private final LogCache logCache;
     private final ReplayedRecordMarker replayedRecordMarker;
@@ -70,10 +69,12 @@ public final class PartitionReader {
         this.partition = partition;
         this.delay = attachment.delay();
         this.log = cursorStoreAccess.log();
-        this.logHeads = cursorStoreAccess.logHeads();
+        this.logHeads = cursorStoreAccess.source() == RecordSourceKind.LOG
+                ? Optional.of(cursorStoreAccess.storage().log())
+                : Optional.empty();
         this.probes = cursorStoreAccess::logProbes;
         this.logCache = logCache;
-        this.clock = cursorStoreAccess.clock();
+        this.clock = cursorStoreAccess.storage().retention()::now;
         this.onRead = cursorStoreAccess.onRead();
         this.source = cursorStoreAccess.source();
         this.mayCacheRemoved = source != RecordSourceKind.HISTORY && logCache.hasRecords(partition);

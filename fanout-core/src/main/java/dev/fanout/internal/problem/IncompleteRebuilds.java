@@ -5,7 +5,7 @@ import dev.fanout.Status.Problem;
 import dev.fanout.internal.store.Gains;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Layout.Rebuilding;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 
 /**
  * Reports a derived store that a rebuild filled without events that it may need. The subject is the store's
@@ -35,7 +35,7 @@ public final class IncompleteRebuilds {
     }
 
     /** Reports the generation that a rebuild is filling. */
-    public static void report(Store<?> store, Rebuilding rebuild, String reason, Supply supply) {
+    public static void report(Storage<?> store, Rebuilding rebuild, String reason, Supply supply) {
         String subject = subject(rebuild.child(), rebuild.generation());
         String inclusion = supply.inclusion();
         String first =
@@ -82,7 +82,7 @@ public final class IncompleteRebuilds {
     }
 
     /** Ends the report of a generation that was emptied or dropped. */
-    public static void resolve(Store<?> store, String child, int generation) {
+    public static void resolve(Storage<?> store, String child, int generation) {
         store.lag().resolve(KIND, subject(child, generation));
     }
 }

@@ -5,7 +5,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.internal.store.InclusionRules;
 import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
@@ -39,7 +39,7 @@ public final class RemedyText {
     }
 
     /** Returns a clause that says how a stream's children get the events of others, in a way that {@link InclusionRules} accepts. */
-    public static String including(Store<?> store, Layout.Stream own, List<String> others) {
+    public static String including(Storage<?> store, Layout.Stream own, List<String> others) {
         Layout layout = store.leases().survey().layout();
         Map<Integer, List<Integer>> sources = Inclusions.sources(store);
         List<Layout.Stream> all = layout.streams().stream()

@@ -2,8 +2,8 @@
 package dev.fanout.internal.queue;
 
 import dev.fanout.Event;
-import dev.fanout.internal.store.ErasureEvidence;
-import dev.fanout.internal.store.ErasureEvidence.OfQueue;
+import dev.fanout.internal.store.Erasures;
+import dev.fanout.internal.store.Erasures.OfQueue;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.topology.ErasedTypeMatcher;
@@ -27,13 +27,12 @@ final class InstanceTombstoneRouter {
     private final QueueDeliveryFactory deliveryFactory;
     private final IndexedInstanceCache instanceCache;
     private final ChildFilter queueFilter;
-    private final ErasureEvidence erasureEvidence;
+    private final Erasures erasureEvidence;
 
     /** The instances that hold each erased entity. All instances count as holding an entity that is missing here. */
     private final Map<Long, Set<Long>> holders = new HashMap<>();
 
-    InstanceTombstoneRouter(
-            QueueDeliveryFactory deliveryFactory, ChildFilter queueFilter, ErasureEvidence erasureEvidence) {
+    InstanceTombstoneRouter(QueueDeliveryFactory deliveryFactory, ChildFilter queueFilter, Erasures erasureEvidence) {
         this.deliveryFactory = deliveryFactory;
         this.instanceCache = deliveryFactory.instanceCache();
         this.queueFilter = queueFilter;

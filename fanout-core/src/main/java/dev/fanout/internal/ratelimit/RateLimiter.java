@@ -7,17 +7,15 @@ import dev.fanout.Rate;
 import dev.fanout.RateLimits.Limit;
 import dev.fanout.RateLimits.Target;
 import dev.fanout.Settings;
-import dev.fanout.StartRefusedException;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Leases.Node;
 import dev.fanout.internal.store.Platform;
 import dev.fanout.internal.store.RateLimitRecords;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.ChildRegistry;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
@@ -31,7 +29,7 @@ public final class RateLimiter {
 
     private static final long UNKNOWN_STAMP = -1;
 
-    private final @Nullable RateLimitRecords records;
+    private final RateLimitRecords records;
     private final ChildRegistry<?> childRegistry;
     private final Platform platform;
     private final long maxAge;
@@ -57,28 +55,16 @@ public final class RateLimiter {
             Map<Target, Rate> declared,
             Set<String> limited) {}
 
-    /**
-     * Creates a limiter that knows only this process's declarations.
-     *
-     * @throws StartRefusedException if a child declares a rate, and the store does not support rate limits
-     */
-    public RateLimiter(Store<?> store, ChildRegistry<?> childRegistry, Settings settings) {
-        this.records = RateLimitRecords.of(store).orElse(null);
+    /** Creates a limiter that knows only this process's declarations. */
+    public RateLimiter(Storage<?> store, ChildRegistry<?> childRegistry, Settings settings) {
+        this.records = store.rateLimits();
         this.childRegistry = childRegistry;
         this.platform = store.platform();
         this.maxAge = 2 * settings.reconcileInterval().toNanos();
         this.evictedAt = platform.nanoTime();
         this.checkedAt = evictedAt - maxAge;
-        childRegistry.all().forEach(this::checkSupported);
-        this.snapshot = snapshot(0, List.of());
-    }
 
-    /** Refuses a child with a rate that the store would ignore. */
-    public void checkSupported(ChildSpec<?> child) {
-        if (records == null && !child.rates().isEmpty()) {
-            throw new StartRefusedException(
-                    "child '" + child.name() + "' declares a rate, but this store has no rate limits; remove the rate");
-        }
+        this.snapshot = snapshot(0, List.of());
     }
 
     /** Returns whether a child has any limit. */
@@ -120,21 +106,19 @@ public final class RateLimiter {
                         target,
                         (key, known) -> known != null && known.rate().equals(rate)
                                 ? known
-                                : new TokenBucket(key, rate, Objects.requireNonNull(records), platform));
+                                : new TokenBucket(key, rate, records, platform));
     }
 
     /** Applies changed limits, and stores this node's declarations. MUST run before the node starts a worker. */
     public void onSurvey(Layout layout, List<Node> alive, boolean stopping) {
-        if (records != null) {
-            long surveyed = records.surveyedStamp();
-            update(records, surveyed);
-            // Limits that are newer than the survey may come from a node that it does not show yet.
-            if (!stopping
-                    && snapshot.stamp() == surveyed
-                    && !snapshot.limited().isEmpty()
-                    && DeclaredRates.store(childRegistry.all(), snapshot.stored(), layout, alive, records)) {
-                refresh();
-            }
+        long surveyed = records.surveyedStamp();
+        update(surveyed);
+        // Limits that are newer than the survey may come from a node that it does not show yet.
+        if (!stopping
+                && snapshot.stamp() == surveyed
+                && !snapshot.limited().isEmpty()
+                && DeclaredRates.store(childRegistry.all(), snapshot.stored(), layout, alive, records)) {
+            refresh();
         }
     }
 
@@ -147,22 +131,20 @@ public final class RateLimiter {
 
     /** Reads the limits if they have changed. */
     public void refresh() {
-        if (records != null) {
-            update(records, records.stamp());
-        }
+        update(records.stamp());
     }
 
     /** Concurrent calls can leave an older snapshot, whose stamp then makes the next call read again. */
     @SuppressWarnings("ReferenceEquality") // the registry replaces its list on each change
-    private void update(RateLimitRecords from, long stamp) {
+    private void update(long stamp) {
         Snapshot known = snapshot;
         if (stamp != known.stamp()) {
             // MUST NOT label the limits with the survey's stamp, which may be older: a reset brings that stamp back,
             // and
             // the override would stay in force.
-            long before = from.stamp();
-            List<Limit> stored = from.list();
-            snapshot = snapshot(from.stamp() == before ? before : UNKNOWN_STAMP, stored);
+            long before = records.stamp();
+            List<Limit> stored = records.list();
+            snapshot = snapshot(records.stamp() == before ? before : UNKNOWN_STAMP, stored);
         } else if (known.declarations() != childRegistry.all()) {
             snapshot = snapshot(stamp, known.stored());
         }
@@ -195,7 +177,7 @@ public final class RateLimiter {
 
     /** Deletes the schedules that are no longer used. */
     public void sweep() {
-        if (records != null && hasHadLimits) {
+        if (hasHadLimits) {
             records.sweep();
         }
     }

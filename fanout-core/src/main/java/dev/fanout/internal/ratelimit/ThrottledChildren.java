@@ -3,8 +3,7 @@ package dev.fanout.internal.ratelimit;
 
 import dev.fanout.RateLimits.Limit;
 import dev.fanout.RateLimits.Scope;
-import dev.fanout.internal.store.RateLimitRecords;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.util.List;
 import java.util.Optional;
 
@@ -14,10 +13,8 @@ public record ThrottledChildren(List<Limit> limits) {
     public static final ThrottledChildren NONE = new ThrottledChildren(List.of());
 
     /** Reads the limits from the store. */
-    public static ThrottledChildren read(Store<?> store) {
-        return RateLimitRecords.of(store)
-                .map(records -> new ThrottledChildren(records.list()))
-                .orElse(NONE);
+    public static ThrottledChildren read(Storage<?> store) {
+        return new ThrottledChildren(store.rateLimits().list());
     }
 
     /**

@@ -167,4 +167,9 @@ final class BackfillCheckpointAdapter<T> implements Cursors<T> {
     public Gate gate(Attachment attachment, EntityRef entity) {
         return cursors.gate(attachment, entity);
     }
+
+    @Override
+    public long gateBound(Attachment attachment) {
+        return Long.MAX_VALUE;
+    }
 }

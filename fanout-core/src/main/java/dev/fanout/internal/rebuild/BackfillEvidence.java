@@ -6,7 +6,7 @@ import dev.fanout.Outcome;
 import dev.fanout.internal.rebuild.PartitionBackfill.BackfillTarget;
 import dev.fanout.internal.store.Cursors.Gate;
 import dev.fanout.internal.store.LogRecord;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -32,7 +32,7 @@ final class BackfillEvidence {
 
     private record Sample(long version, String type, Instant occurredAt) {}
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final BackfillTarget target;
     private final AtomicBoolean runEnded = new AtomicBoolean(true);
 
@@ -46,7 +46,7 @@ final class BackfillEvidence {
     private Instant receivedSince = Instant.MAX;
     private boolean runFailedBefore;
 
-    BackfillEvidence(Store<?> store, BackfillTarget target, Duration undecidedFor) {
+    BackfillEvidence(Storage<?> store, BackfillTarget target, Duration undecidedFor) {
         this.minRunNanos = (undecidedFor.compareTo(MIN_RUN) < 0 ? undecidedFor : MIN_RUN).toNanos();
         this.store = store;
         this.target = target;

@@ -8,12 +8,11 @@ import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.store.AttachmentEpochs;
-import dev.fanout.internal.store.Gains;
 import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.DeclarationMapper;
 import dev.fanout.internal.topology.UpstreamChain;
 import java.time.Duration;
@@ -45,7 +44,7 @@ public final class BackfillStarter<T> implements Worker {
 
     private final RebuildPlanner<T> planner;
     private final GainChecker<T> gains;
-    private final Store<T> store;
+    private final Storage<T> store;
     private final boolean includes;
     private volatile boolean signalled;
     private volatile @Nullable Layout checked;
@@ -71,8 +70,7 @@ public final class BackfillStarter<T> implements Worker {
     }
 
     private boolean checksGains() {
-        return planner.childRegistry().all().stream().anyMatch(ChildSpec::isFromHistory)
-                && store.extension(Gains.class).isPresent();
+        return planner.childRegistry().all().stream().anyMatch(ChildSpec::isFromHistory);
     }
 
     private List<Attachment> awaiting(Layout layout) {
@@ -88,7 +86,7 @@ public final class BackfillStarter<T> implements Worker {
 
     @Override
     public NextStep step() {
-        Inclusions inclusions = store.extension(Inclusions.class).orElseThrow();
+        Inclusions inclusions = store.inclusions();
         Set<Integer> pending = inclusions.activate(planner.childRegistry().all().stream()
                 .filter(ChildSpec::isFromHistory)
                 .map(ChildSpec::name)

@@ -2,11 +2,10 @@
 package dev.fanout.internal.rebuild;
 
 import dev.fanout.HistoryPolicy;
-import dev.fanout.internal.store.HistoryPolicies;
 import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.UpstreamChain;
 import java.time.Instant;
 import java.util.List;
@@ -29,10 +28,8 @@ public record CompactedStreams(
         Map<Integer, Instant> cutoffs, Map<Integer, HistoryPolicy> policies, Map<Integer, List<Integer>> sources) {
 
     /** Reads the current state from a store. */
-    public static CompactedStreams read(Store<?> store) {
-        return HistoryPolicies.of(store)
-                .map(stored -> new CompactedStreams(stored.compacted(), stored.policies(), Inclusions.sources(store)))
-                .orElseGet(() -> new CompactedStreams(Map.of(), Map.of(), Map.of()));
+    public static CompactedStreams read(Storage<?> store) {
+        return new CompactedStreams(store.history().compacted(), store.history().policies(), Inclusions.sources(store));
     }
 
     /** Returns the time before which a child's history lacks events that its policy promises to keep. */

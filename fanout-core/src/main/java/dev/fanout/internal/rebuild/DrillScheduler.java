@@ -8,7 +8,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Layout;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.Upstream;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.DeclarationMapper;
@@ -24,7 +24,7 @@ import java.time.temporal.ChronoUnit;
  *
  * @param <T> the store's transaction handle
  */
-public record DrillScheduler<T>(Store<T> store, EngineConfig<T> engineConfig, ChildRegistry<T> childRegistry) {
+public record DrillScheduler<T>(Storage<T> store, EngineConfig<T> engineConfig, ChildRegistry<T> childRegistry) {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(DrillScheduler.class);
     private static final Duration LONGEST = Duration.ofDays(36_500);

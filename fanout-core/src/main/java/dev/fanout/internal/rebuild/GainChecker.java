@@ -7,17 +7,15 @@ import dev.fanout.Rebuild;
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.problem.IncompleteRebuilds;
 import dev.fanout.internal.problem.IncompleteRebuilds.Supply;
-import dev.fanout.internal.store.FilterHistories;
 import dev.fanout.internal.store.Gains;
 import dev.fanout.internal.store.Gains.Batch;
 import dev.fanout.internal.store.Gains.Gain;
 import dev.fanout.internal.store.Gains.Passed;
 import dev.fanout.internal.store.History.Place;
-import dev.fanout.internal.store.HistoryPolicies;
 import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.topology.DeclarationMapper;
 import dev.fanout.internal.topology.DeclaredFilter;
@@ -43,7 +41,7 @@ final class GainChecker<T> {
     private static final int BATCH_SIZE = 50_000;
 
     private final RebuildPlanner<T> planner;
-    private final Store<T> store;
+    private final Storage<T> store;
     private final Upcasters upcasters;
     private @Nullable Check running;
 
@@ -84,10 +82,10 @@ final class GainChecker<T> {
 
     /** The layout MUST be older than the gains, which a backfill's owner settles before it makes progress. */
     private @Nullable Check next(Layout layout, Collection<ChildSpec<T>> specs, Predicate<Attachment> selected) {
-        Gains gains = store.extension(Gains.class).orElse(null);
+        Gains gains = store.gains();
         List<ChildSpec<T>> declared =
                 specs.stream().filter(ChildSpec::isFromHistory).toList();
-        if (gains == null || declared.isEmpty()) {
+        if (declared.isEmpty()) {
             return null;
         }
         Map<String, List<Gain>> open =
@@ -217,8 +215,7 @@ final class GainChecker<T> {
             // the gain can lack only events that are newly routed.
             boolean routesMore = gain.addsRoots() || !gain.entityTypes().containsAll(entityTypes(layout, gain.roots()));
             DeclaredFilter own = DeclaredFilter.of(spec);
-            boolean isWidest = store.extension(FilterHistories.class).stream()
-                    .flatMap(histories -> histories.filterHistories(List.of(spec.name())).values().stream())
+            boolean isWidest = store.filterHistories().filterHistories(List.of(spec.name())).values().stream()
                     .flatMap(history -> history.filters().stream())
                     .filter(other -> routesMore || !gain.filters().contains(other))
                     .allMatch(other -> own.covers(DeclaredFilter.parse(other)));
@@ -229,8 +226,7 @@ final class GainChecker<T> {
         private List<String> prunedTypes(Layout layout) {
             Set<Integer> roots = Inclusions.roots(root, Inclusions.sources(store));
             List<String> entityTypes = entityTypes(layout, roots);
-            return HistoryPolicies.of(store).stream()
-                    .flatMap(policies -> policies.prunedTypes().stream())
+            return store.history().prunedTypes().stream()
                     .filter(type -> roots.contains(type.stream()) || entityTypes.contains(type.entityType()))
                     .filter(type -> isGained(
                             type.eventType(),

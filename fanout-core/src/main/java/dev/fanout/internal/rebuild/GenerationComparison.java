@@ -9,7 +9,7 @@ import dev.fanout.internal.store.History.Numbered;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Log;
 import dev.fanout.internal.store.LogRecord;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StoredCauses;
 import dev.fanout.internal.store.StreamPartition;
 import java.util.ArrayList;
@@ -88,7 +88,7 @@ public final class GenerationComparison {
      * @param lastEntity the last entity to compare
      */
     public GenerationComparison(
-            Store<?> store,
+            Storage<?> store,
             Attachment serving,
             Attachment shadow,
             int partitions,

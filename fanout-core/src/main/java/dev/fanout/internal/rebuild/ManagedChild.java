@@ -6,7 +6,7 @@ import dev.fanout.internal.bridge.ManagedStore;
 import dev.fanout.internal.store.EmptiedSchemas;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Parked.Action;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -30,7 +30,7 @@ record ManagedChild(RebuildPlanner<?> planner, String name) implements ManagedSt
     }
 
     private String read(Function<EmptiedSchemas, String> value) {
-        return planner.store().extension(EmptiedSchemas.class).map(value).orElse("");
+        return planner.store().emptiedSchemas().map(value).orElse("");
     }
 
     @Override
@@ -46,7 +46,7 @@ record ManagedChild(RebuildPlanner<?> planner, String name) implements ManagedSt
 
     @Override
     public void requeueParked() {
-        Store<?> store = planner.store();
+        Storage<?> store = planner.store();
         store.leases()
                 .survey()
                 .layout()

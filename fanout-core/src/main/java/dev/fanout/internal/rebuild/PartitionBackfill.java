@@ -14,7 +14,7 @@ import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerHandle;
-import dev.fanout.internal.store.ErasureEvidence;
+import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.History.Place;
@@ -24,7 +24,7 @@ import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.OrderedHistory;
 import dev.fanout.internal.store.StaleStateException;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.internal.topology.EntityOrder;
 import java.time.Duration;
@@ -58,9 +58,9 @@ public final class PartitionBackfill<T> {
     private final CompactionCheck compactionCheck;
     private final LogCache logCache;
     private final CursorWorker worker;
-    private final ErasureEvidence erasureEvidence;
+    private final Erasures erasureEvidence;
     private final AtomicLong erasures;
-    private final Store<T> store;
+    private final Storage<T> store;
     private long seenErasures;
 
     /** Whether the child joins entities, and the replay has kept their order so far. */
@@ -96,11 +96,11 @@ public final class PartitionBackfill<T> {
     PartitionBackfill(
             BackfillTarget backfillTarget,
             @Nullable OrderedHistory ordered,
-            Store<T> store,
+            Storage<T> store,
             ChildRuntime<T> childRuntime,
             CursorContext cursorContext,
             WorkerHandle handle) {
-        this.erasureEvidence = ErasureEvidence.of(store);
+        this.erasureEvidence = store.erasures();
         this.store = store;
         this.expectsOrder = ordered != null && childRuntime.entityOrder().get() == EntityOrder.JOINS;
         this.erasures = cursorContext.erasures();
@@ -139,7 +139,7 @@ public final class PartitionBackfill<T> {
                 .createWorker(logCache, withFastRetries(cursorContext.settings()), handle, evidence::blames);
     }
 
-    private static BackfillCutoff backfillCutoff(BackfillTarget backfillTarget, Store<?> store) {
+    private static BackfillCutoff backfillCutoff(BackfillTarget backfillTarget, Storage<?> store) {
         return new BackfillCutoff(
                 store.history(),
                 store.cursors(),
@@ -157,7 +157,7 @@ public final class PartitionBackfill<T> {
     /** Creates the cursor of a generation that is backfilled but not serving yet. */
     public static <T> Worker shadowCursor(
             BackfillTarget backfillTarget,
-            Store<T> store,
+            Storage<T> store,
             ChildRuntime<T> childRuntime,
             CursorContext cursorContext,
             WorkerHandle handle) {

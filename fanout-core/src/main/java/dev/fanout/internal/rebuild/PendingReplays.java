@@ -8,7 +8,7 @@ import dev.fanout.internal.store.Cursors.Gate;
 import dev.fanout.internal.store.History.Ahead;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Layout.Rebuilding;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.util.HashMap;
@@ -25,7 +25,7 @@ final class PendingReplays {
     private static final SanitizingLogger LOG = SanitizingLogger.of(PendingReplays.class);
     private static final int PAGE = 5_000;
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Rebuilding rebuild;
     private final Attachment child;
     private final StreamPartition partition;
@@ -34,7 +34,8 @@ final class PendingReplays {
     private Map<Long, Long> lastMissing = Map.of();
     private long progressAt;
 
-    PendingReplays(Store<?> store, Rebuilding rebuild, Attachment child, StreamPartition partition, Duration timeout) {
+    PendingReplays(
+            Storage<?> store, Rebuilding rebuild, Attachment child, StreamPartition partition, Duration timeout) {
         this.store = store;
         this.rebuild = rebuild;
         this.child = child;

@@ -16,8 +16,7 @@ import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.OrderedHistory;
-import dev.fanout.internal.store.Store;
-import dev.fanout.internal.store.Timers;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.Upstream;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.DeclarationMapper;
@@ -36,7 +35,7 @@ import java.util.Set;
  *
  * @param <T> the store's transaction handle
  */
-public record RebuildPlanner<T>(Store<T> store, EngineConfig<T> engineConfig, ChildRegistry<T> childRegistry) {
+public record RebuildPlanner<T>(Storage<T> store, EngineConfig<T> engineConfig, ChildRegistry<T> childRegistry) {
 
     /**
      * Returns the order for a rebuild. Changes nothing.
@@ -88,10 +87,7 @@ public record RebuildPlanner<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
                             + " INCOMPLETE to rebuild without them");
         }
         // A rebuild in place delivers parked events as new, and a switch waits for those that may set timers.
-        boolean deliversParked = form == Form.IN_PLACE
-                || Timers.of(store)
-                        .filter(timers -> timers.hasParkedCalls(child))
-                        .isPresent();
+        boolean deliversParked = form == Form.IN_PLACE || store.timers().hasParkedCalls(child);
         String suffix = layout.attachment(child)
                 .filter(attached -> form != Form.DRILL)
                 .map(attached -> DeliveryGaps.epochSuffix(store, layout, attached, deliversParked))
@@ -188,7 +184,7 @@ public record RebuildPlanner<T>(Store<T> store, EngineConfig<T> engineConfig, Ch
                 && child.kind() != ChildSpec.Kind.SELF_GATED
                 && (stream.currentSet().size() == 1 || stream.partitioner() == StreamSpec.Partitioner.TENANT)
                 && !CompactedStreams.read(store).keepsOnlyLatest(layout, attachment);
-        return ordered ? store.extension(OrderedHistory.class) : Optional.empty();
+        return ordered ? Optional.of(store.orderedHistory()) : Optional.empty();
     }
 
     /** Marks a rebuild that has just begun, so that its result says if a node of release 0.8 replays all of it by entity. */

@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.rebuild;
 
-import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.internal.log.MemoryBudget;
+import dev.fanout.internal.log.RecordSource;
 import dev.fanout.internal.rebuild.PageSource.BackfillPage;
 import dev.fanout.internal.rebuild.PageSource.Then;
 import dev.fanout.internal.rebuild.PartitionBackfill.BackfillTarget;
-import dev.fanout.internal.store.ErasureEvidence;
+import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.History.Place;
 import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.Log.Batch;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.OrderedHistory;
 import dev.fanout.internal.store.StreamPartition;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <p>If only failing entities remain, the cursor reads on to find an event that succeeds. That extends the page, up to
  * {@value #MAX_BATCHES} batches.
  */
-final class ResumableHistoryLogAdapter implements Log {
+final class ResumableHistoryLogAdapter implements RecordSource {
 
     private static final int MAX_BATCHES = 4;
 
@@ -111,7 +112,7 @@ final class ResumableHistoryLogAdapter implements Log {
     }
 
     /** Reads those records of the page in memory again that were erased since. They keep their positions. */
-    void replaceErased(ErasureEvidence erasureEvidence, Log log) {
+    void replaceErased(Erasures erasureEvidence, Log log) {
         if (!page.isEmpty()) {
             Map<Long, Long> erased = erasureEvidence.erasedVersions(
                     page.stream().map(LogRecord::entityNo).toList());
@@ -181,11 +182,6 @@ final class ResumableHistoryLogAdapter implements Log {
         int skip = (int) Math.min(page.size(), Math.max(0, from - begin));
         List<LogRecord> rest = page.subList(skip, page.size());
         return new Batch(rest.subList(0, Math.min(limit, rest.size())), Optional.empty());
-    }
-
-    @Override
-    public Optional<Event> event(EntityRef entity, long version) {
-        throw new UnsupportedOperationException("a cursor does not read single events");
     }
 
     /** Returns how many pages were read, including empty ones. */

@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.rebuild;
 
-import dev.fanout.EntityRef;
-import dev.fanout.Event;
 import dev.fanout.internal.cursor.ChildRuntime;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.cursor.CursorWorker;
 import dev.fanout.internal.cursor.PartitionDelivery;
 import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
+import dev.fanout.internal.log.RecordSource;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerHandle;
 import dev.fanout.internal.store.Cursors;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.Log.Batch;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.util.List;
@@ -48,12 +48,12 @@ final class ShadowCursorWorker implements Worker {
 
     static <T> Worker of(
             PartitionBackfill.BackfillTarget backfillTarget,
-            Store<T> store,
+            Storage<T> store,
             ChildRuntime<T> childRuntime,
             CursorContext cursorContext,
             WorkerHandle handle) {
         LogCache logCache = new LogCache(cursorContext.settings());
-        Log log = new TrailingLog(
+        RecordSource log = new TrailingLog(
                 store.log(),
                 store.cursors(),
                 backfillTarget.serving(),
@@ -92,7 +92,8 @@ final class ShadowCursorWorker implements Worker {
     }
 
     /** The log, truncated at the serving generation's cursor. */
-    private record TrailingLog(Log log, Cursors<?> cursors, Attachment serving, boolean effects) implements Log {
+    private record TrailingLog(Log log, Cursors<?> cursors, Attachment serving, boolean effects)
+            implements RecordSource {
 
         @Override
         public Batch read(StreamPartition partition, long from, int limit, long bytes, Duration delay) {
@@ -107,11 +108,6 @@ final class ShadowCursorWorker implements Worker {
                             ? records
                             : records.stream().map(LogRecord::asReplayed).toList(),
                     Optional.empty());
-        }
-
-        @Override
-        public Optional<Event> event(EntityRef entity, long version) {
-            return log.event(entity, version);
         }
     }
 }

@@ -15,7 +15,7 @@ import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Lease;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -40,7 +40,7 @@ final class StoreCheckWorker extends ForwardingWorker {
     private final Attachment attachment;
     private final boolean repeats;
     private final BooleanSupplier emptying;
-    private final Store<?> store;
+    private final Storage<?> store;
     private final CursorContext context;
 
     private @Nullable String compared;
@@ -62,7 +62,7 @@ final class StoreCheckWorker extends ForwardingWorker {
             Lease lease,
             PartitionResource<?> partition,
             BooleanSupplier emptying,
-            Store<?> store,
+            Storage<?> store,
             CursorContext context) {
         super(delivery);
         this.projection = projection;

@@ -9,7 +9,7 @@ import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -32,14 +32,14 @@ final class WatchedCoordinator implements Worker {
     /** The steps since the last one that succeeded. */
     private record Unfinished(long since, String cause) {}
 
-    private WatchedCoordinator(Worker coordinator, Rebuilding rebuild, Store<?> store) {
+    private WatchedCoordinator(Worker coordinator, Rebuilding rebuild, Storage<?> store) {
         this.coordinator = coordinator;
         this.rebuild = rebuild;
         this.platform = store.platform();
         this.reporter = new StallReporter(store, this::problem);
     }
 
-    static Worker wrap(Worker coordinator, Rebuilding rebuild, Store<?> store) {
+    static Worker wrap(Worker coordinator, Rebuilding rebuild, Storage<?> store) {
         return rebuild.state() == State.COMPARING || rebuild.state() == State.DROPPING
                 ? new WatchedCoordinator(coordinator, rebuild, store)
                 : coordinator;

@@ -12,6 +12,7 @@ import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.LogProbes;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Notifications;
@@ -19,9 +20,8 @@ import dev.fanout.internal.store.Outbox;
 import dev.fanout.internal.store.Outbox.Placed;
 import dev.fanout.internal.store.Outbox.Publication;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.SharedPolls;
 import dev.fanout.internal.store.StaleStateException;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.internal.store.UnreadableException;
 import java.time.Duration;
@@ -64,8 +64,8 @@ public final class RelayWorker implements Worker {
     private final Lease lease;
     private final int lane;
     private final Outbox outbox;
-    private final @Nullable LogProbes probes;
-    private final SharedPolls sharedPolls;
+    private final LogProbes probes;
+    private final Leases leases;
     private final Notifications wakes;
     private final LogCache logCache;
     private final Settings settings;
@@ -111,7 +111,7 @@ public final class RelayWorker implements Worker {
     public RelayWorker(
             Lease lease,
             int lane,
-            Store<?> store,
+            Storage<?> store,
             LogCache logCache,
             Settings settings,
             FanoutListener listener,
@@ -121,8 +121,8 @@ public final class RelayWorker implements Worker {
         this.lease = lease;
         this.lane = lane;
         this.outbox = store.outbox();
-        this.probes = store.extension(LogProbes.class).orElse(null);
-        this.sharedPolls = store.extension(SharedPolls.class).orElse(poll -> Duration.ZERO);
+        this.probes = store.logProbes();
+        this.leases = store.leases();
         this.wakes = store.notifications();
         this.logCache = logCache;
         this.settings = settings;
@@ -199,8 +199,7 @@ public final class RelayWorker implements Worker {
     private NextStep poll(CachedState state) {
         long begun = platform.nanoTime();
         Poll poll = state.planner.plan(begun, () -> isBatchFull(state));
-        if (poll == null
-                || (state.sharedPollsLeft-- > 0 && state.planner.postpone(poll, () -> sharedPolls.share(lane)))) {
+        if (poll == null || (state.sharedPollsLeft-- > 0 && state.planner.postpone(poll, () -> leases.share(lane)))) {
             return state.planner.idle(platform.nanoTime());
         }
         state.sharedPollsLeft = 0;
@@ -217,15 +216,13 @@ public final class RelayWorker implements Worker {
             storeFrontier(state);
         }
         long ended = platform.nanoTime();
-        boolean fastScan = poll.fullScan() && ended - begun < SharedPolls.SLOW_POLL.toNanos();
+        boolean fastScan = poll.fullScan() && ended - begun < Leases.SLOW_POLL.toNanos();
         state.sharedPollsLeft = fastScan && state.frontierChangedAt == null ? MAX_SHARED_POLLS : 0;
         return state.planner.onPublished(poll, publication, full, ended);
     }
 
     private boolean isBatchFull(CachedState state) {
-        return probes == null
-                ? outbox.waiting(lane) >= settings.slabRecords()
-                : probes.hasWaiting(lane, state.frontier.frontier(), settings.slabRecords());
+        return probes.hasWaiting(lane, state.frontier.frontier(), settings.slabRecords());
     }
 
     /**

@@ -3,13 +3,13 @@ package dev.fanout.internal.retention;
 
 import dev.fanout.Status;
 import dev.fanout.internal.problem.ProblemKind;
-import dev.fanout.internal.store.HistoryPolicies;
-import dev.fanout.internal.store.HistoryPolicies.Batch;
-import dev.fanout.internal.store.HistoryPolicies.Progress;
-import dev.fanout.internal.store.HistoryPolicies.Routes;
-import dev.fanout.internal.store.HistoryPolicies.Rule;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.History.Batch;
+import dev.fanout.internal.store.History.Progress;
+import dev.fanout.internal.store.History.Routes;
+import dev.fanout.internal.store.History.Rule;
 import dev.fanout.internal.store.Lease;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -22,12 +22,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the streams' history policies, in steps of one batch per {@linkplain HistoryPolicies route}.
+ * Applies the streams' history policies, in steps of one batch per {@linkplain History#routes route}.
  *
  * <p>One scan runs to the end of the history and finds the routes. Each route then has a scan of its own, which waits at
  * its first event that is too young or still in a log. A route with a long retention therefore delays no other.
  *
- * <p>A scan can pass an event that commits late. It therefore returns to its {@linkplain HistoryPolicies#resume stored
+ * <p>A scan can pass an event that commits late. It therefore returns to its {@linkplain History#resume stored
  * position} when the horizon has moved, and by the {@link ScanSchedule}.
  */
 final class HistoryPolicyPruner {
@@ -37,8 +37,8 @@ final class HistoryPolicyPruner {
     /** A rebuild holds the history routinely, so only a lasting hold is a problem. */
     private static final int PAUSES_BEFORE_REPORT = 60;
 
-    private final Store<?> store;
-    private final HistoryPolicies policies;
+    private final Storage<?> store;
+    private final History policies;
     private final Duration pause;
     private final ScanSchedule schedule;
     private final Map<List<Integer>, Long> positions = new LinkedHashMap<>();
@@ -52,9 +52,9 @@ final class HistoryPolicyPruner {
     private boolean inPass;
     private @Nullable Lease adoptedUnder;
 
-    HistoryPolicyPruner(Store<?> store, HistoryPolicies policies, Duration pause) {
+    HistoryPolicyPruner(Storage<?> store, Duration pause) {
         this.store = store;
-        this.policies = policies;
+        this.policies = store.history();
         this.pause = pause;
         this.schedule = new ScanSchedule(store.platform(), pause);
     }

@@ -9,10 +9,9 @@ import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.History.Expired;
-import dev.fanout.internal.store.HistoryPolicies;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
@@ -40,13 +39,13 @@ public final class HistoryRetentionWorker implements Worker {
     private static final int PAUSE_TO_BATCH_RATIO = 20;
 
     private final Supplier<@Nullable Lease> ownedLease;
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Settings settings;
     private final LeaseGuard leaseGuard;
     private final Platform platform;
     private final Duration pause;
     private final ScanSchedule schedule;
-    private final @Nullable HistoryPolicyPruner policyPruner;
+    private final HistoryPolicyPruner policyPruner;
     private final ClockJumpDetector clock = new ClockJumpDetector();
     private final Set<String> reportedChildren = new HashSet<>();
 
@@ -61,7 +60,7 @@ public final class HistoryRetentionWorker implements Worker {
      * @param ownedLease supplies the retention lease, or null while this node does not own it
      */
     public HistoryRetentionWorker(
-            Supplier<@Nullable Lease> ownedLease, Store<?> store, Settings settings, LeaseGuard leaseGuard) {
+            Supplier<@Nullable Lease> ownedLease, Storage<?> store, Settings settings, LeaseGuard leaseGuard) {
         this.ownedLease = ownedLease;
         this.store = store;
         this.settings = settings;
@@ -69,14 +68,7 @@ public final class HistoryRetentionWorker implements Worker {
         this.platform = store.platform();
         this.pause = settings.reconcileInterval().multipliedBy(60);
         this.schedule = new ScanSchedule(platform, pause);
-        this.policyPruner = HistoryPolicies.of(store)
-                .map(policies -> new HistoryPolicyPruner(store, policies, pause))
-                .orElse(null);
-    }
-
-    /** Returns whether the worker may have work. Any process can set a policy at any time. */
-    public boolean isNeeded() {
-        return policyPruner != null || !settings.historyRetention().isZero();
+        this.policyPruner = new HistoryPolicyPruner(store, pause);
     }
 
     @Override
@@ -105,9 +97,7 @@ public final class HistoryRetentionWorker implements Worker {
         if (!leaseGuard.holds(lease)) {
             return NextStep.idleFor(settings.reconcileInterval());
         }
-        if (policyPruner != null) {
-            policyPruner.adoptReports(lease);
-        }
+        policyPruner.adoptReports(lease);
         long started = platform.nanoTime();
         Instant now = store.retention().now();
         if (clock.observe(now, started) != ClockJumpDetector.Verdict.STEADY) {
@@ -120,7 +110,7 @@ public final class HistoryRetentionWorker implements Worker {
                 prune(lease, now.minus(settings.historyRetention()));
             }
             rest = Duration.ofNanos(platform.nanoTime() - started).multipliedBy(PAUSE_TO_BATCH_RATIO);
-            more = (policyPruner != null && policyPruner.step(lease, now)) || inPass;
+            more = policyPruner.step(lease, now) || inPass;
         } catch (FencedException stale) {
             return NextStep.after(pause); // RetentionWorker gives up the lease
         }
@@ -131,7 +121,7 @@ public final class HistoryRetentionWorker implements Worker {
 
     /** Shortens the pause while a hold is reported, because only a pass ends the report. */
     private Duration nextPause() {
-        return policyPruner != null && policyPruner.hasReported() ? pause.dividedBy(6) : pause;
+        return policyPruner.hasReported() ? pause.dividedBy(6) : pause;
     }
 
     private void prune(Lease lease, Instant before) {

@@ -8,7 +8,7 @@ import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.EventsBeforeAttachment;
 import java.time.Duration;
 import java.util.HashMap;
@@ -25,7 +25,7 @@ public final class LateStartMonitor {
 
     private static final int SURVEYS_PER_CHECK = 10;
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Duration validFor;
 
     /** An attachment's start never changes, and a rebuild replaces the attachment. */
@@ -34,7 +34,7 @@ public final class LateStartMonitor {
     private Set<String> reported = Set.of();
     private long surveys;
 
-    public LateStartMonitor(Store<?> store, Settings settings) {
+    public LateStartMonitor(Storage<?> store, Settings settings) {
         this.store = store;
         Duration twoChecks = settings.reconcileInterval().multipliedBy(2L * SURVEYS_PER_CHECK);
         this.validFor = twoChecks.plusSeconds(5);

@@ -16,7 +16,6 @@ import dev.fanout.internal.store.StreamPartition;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -41,7 +40,7 @@ public final class RetentionWorker implements Worker {
     private final Settings settings;
     private final Platform platform;
     private final LeaseGuard leaseGuard;
-    private final Optional<PendingChanges> pendingChanges;
+    private final PendingChanges pendingChanges;
     private final ClockJumpDetector clock = new ClockJumpDetector();
     private final Map<StreamPartition, Long> firstRetained = new HashMap<>();
 
@@ -53,7 +52,7 @@ public final class RetentionWorker implements Worker {
             Settings settings,
             Platform platform,
             LeaseGuard leaseGuard,
-            Optional<PendingChanges> pendingChanges) {
+            PendingChanges pendingChanges) {
         this.lease = lease;
         this.retention = retention;
         this.layout = layout;
@@ -113,7 +112,7 @@ public final class RetentionWorker implements Worker {
                 more |= remove(new StreamPartition(stream.no(), partition), before);
             }
         }
-        return more || pendingChanges.map(PendingChanges::collapse).orElse(false);
+        return more || pendingChanges.collapse();
     }
 
     private boolean remove(StreamPartition partition, Instant before) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.fanout.Entity;
 import dev.fanout.EntityRef;
+import dev.fanout.Work;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -140,8 +141,8 @@ public interface Appends<T> {
      * Appends a batch atomically in one round trip. A refused batch writes nothing and leaves the transaction usable.
      *
      * @param tx the application's transaction
-     * @param batch at least one append, sorted by entity (the lock order); appends to the same entity apply in list
-     *     order. fanout's own stores sort their locks themselves, so they and their decorators receive the caller's order
+     * @param batch at least one append, in the caller's order; appends to the same entity apply in list order. The store
+     *     sorts its locks by entity
      * @return one result per append
      * @throws dev.fanout.AppendRefusedException if the handle has no active, writable transaction
      * @throws dev.fanout.VersionConflictException if an expected version does not match, or a source version does not
@@ -171,7 +172,7 @@ public interface Appends<T> {
 
     /**
      * Reads streams and children in the application's transaction, which stays usable even if the schema does not exist
-     * yet. The engine calls this while {@link Store#open} has not succeeded.
+     * yet. The engine calls this while {@link Storage#open} has not succeeded.
      *
      * @param tx the application's transaction
      * @return the layout, or empty if none is stored yet
@@ -189,32 +190,17 @@ public interface Appends<T> {
     <R> R inTransaction(Work<T, R> work) throws Exception;
 
     /**
-     * A callback that runs in a transaction.
+     * Runs a callback like {@link #inTransaction}, for a thread that may already hold a connection of the store's pool.
      *
-     * @param <T> the transaction handle
-     * @param <R> the result type
+     * @throws Exception if the callback throws
      */
-    @FunctionalInterface
-    interface Work<T, R> {
-
-        /**
-         * Runs the callback.
-         *
-         * @param tx the transaction
-         * @return any result
-         * @throws Exception to roll the transaction back
-         */
-        R in(T tx) throws Exception;
-    }
+    <R> R inIndependentTransaction(Work<T, R> work) throws Exception;
 
     /**
-     * Supports the default of {@link Store#extension}, for a decorator of the store that does not forward that method.
+     * Throws if another transaction of this thread has locked one of the entities. For a caller that takes other locks
+     * before it appends.
      *
-     * @param <E> the interface
-     * @param type the interface's class
-     * @return the extension of the store to which these operations belong; empty by default
+     * @param tx the transaction that needs the locks
      */
-    default <E> Optional<E> extension(Class<E> type) {
-        return Optional.empty();
-    }
+    void refuseSelfDeadlock(T tx, List<EntityRef> entities);
 }

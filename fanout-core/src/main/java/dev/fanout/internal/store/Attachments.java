@@ -4,6 +4,8 @@ package dev.fanout.internal.store;
 import dev.fanout.EntityRef;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Manages the lifecycle of children (subscriptions). A cursor, gate or parked event belongs to exactly one attachment
@@ -91,9 +93,7 @@ public interface Attachments {
      * @return false if no child has the current name, in which case nothing changes
      * @throws dev.fanout.StartRefusedException if the new name is in use (see {@link DeclarationChanges#checkNewName})
      */
-    default boolean rename(String child, String newName) {
-        throw new UnsupportedOperationException("this store cannot rename children");
-    }
+    boolean rename(String child, String newName);
 
     /**
      * Pauses a child's cursors, or resumes them from their current positions.
@@ -192,4 +192,19 @@ public interface Attachments {
      * @return the number of rows removed
      */
     Swept sweep(int limit);
+
+    // Changes of a child's delay by a deploy
+
+    /**
+     * The stored delay of a child.
+     *
+     * @param replaced the declared delay that {@link Attachments#delay} has overridden, or null
+     */
+    record StoredDelay(Duration delay, @Nullable Duration replaced) {}
+
+    /** Reads the delay of an attached child. */
+    Optional<StoredDelay> storedDelay(String child);
+
+    /** Stores a declared delay and ends any override, if the stored delay is still {@code expected}. Fences the owners. */
+    boolean adoptDelay(String child, Duration expected, Duration declared);
 }

@@ -25,11 +25,6 @@ public interface AuditRecords {
     /** How long after its last checkpoint an audit counts as stopped. The view {@code audit_status} has the same time. */
     Duration STOPPED_AFTER = Duration.ofMinutes(1);
 
-    /** Returns a store's operations, or empty if it does not support audits. */
-    static Optional<AuditRecords> of(Store<?> store) {
-        return store.extension(AuditRecords.class);
-    }
-
     /** The parts of a pass, in order. The names are stored. */
     enum Phase {
         /** Looks up each expected entry in the store. */
@@ -205,12 +200,10 @@ public interface AuditRecords {
     boolean whileUnchanged(EntityState entity, Duration timeout, Callable<Boolean> work) throws Exception;
 
     /** Returns whether a row with this revision was written while the child received the entity's last event; false if unknown. */
-    default boolean isWrittenByDelivery(int attachment, EntityState entity, String revision) {
-        return false;
-    }
+    boolean isWrittenByDelivery(int attachment, EntityState entity, String revision);
 
     /** Makes {@link #isWrittenByDelivery} cover the writes so far, after the child has received that event again. */
-    default void extendDelivery(int attachment, EntityState entity) {}
+    void extendDelivery(int attachment, EntityState entity);
 
     /** Returns those of the keys that have a stored finding. */
     Set<String> storedAmong(String audit, List<String> keys);

@@ -7,7 +7,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,19 +94,6 @@ public interface Claims {
     List<InstanceQueue> lines(String queue, long after, int limit);
 
     /**
-     * Claims items in bulk from instance queues in turn, each in the order of its policy. Skips an instance queue that
-     * another claim is reading, and one that is not <em>plain</em>. An instance queue is not plain if it has items in
-     * flight or in retry backoff, if an earlier claim skipped an item because a previous event of its entity was in
-     * flight, or if it is unordered.
-     *
-     * @param lines distinct instance numbers
-     * @param most the maximum number of items
-     * @param lease the lease duration
-     * @return the items; fewer than requested if instance queues are skipped or empty
-     */
-    List<Claim> claimPlain(List<Long> lines, int most, Duration lease);
-
-    /**
      * Claims items from instance queues in turn, whatever their state. Items that are due for redelivery come first.
      * Skips an instance queue that another claim is reading.
      *
@@ -129,11 +118,9 @@ public interface Claims {
      * read earlier may be stale, for example after a restore. The engine then invalidates its caches. Does not query
      * the database.
      *
-     * @return the counter; always 0 by default, for a store that is never restored
+     * @return the counter
      */
-    default long generation() {
-        return 0;
-    }
+    long generation();
 
     /**
      * Durably removes completed items.
@@ -182,37 +169,153 @@ public interface Claims {
     List<Depth> depths(String queue, String tenant, Optional<String> id, int limit);
 
     /**
-     * Lists the tenants that have instances of a queue. The default throws {@link UnsupportedOperationException}.
+     * Lists the tenants that have instances of a queue.
      *
      * @param queue the queue's name
      * @param after the tenant to start after; empty for the first page
      * @param limit the maximum number of tenants
      * @return the tenants in ascending order
      */
-    default List<String> tenants(String queue, String after, int limit) {
-        throw new UnsupportedOperationException(
-                getClass().getName() + " cannot list tenants: implement Claims.tenants");
-    }
+    List<String> tenants(String queue, String after, int limit);
 
     /**
-     * Sums up the items of every queue that is not detached. The default reports no queue.
+     * Sums up the items of every queue that is not detached.
      *
      * @param instances the number of instances per queue that must be examined; the store may skip further ones
      * @param items the cap on each count
      * @return the statistics, sorted by queue name
      */
-    default List<Statistics> statistics(int instances, int items) {
-        return List.of();
-    }
+    List<Statistics> statistics(int instances, int items);
 
     /**
-     * Deletes dead items, and counts them as discarded. The default throws {@link UnsupportedOperationException}.
+     * Deletes dead items, and counts them as discarded.
      *
      * @param items the items as {@link #dead} listed them; one that is no longer dead, or has another attempt count, is kept
      * @return the number of items deleted
      */
-    default long discard(List<Claim> items) {
-        throw new UnsupportedOperationException(
-                getClass().getName() + " cannot discard dead items: implement Claims.discard");
+    long discard(List<Claim> items);
+
+    // Probes and claims that spare consumers empty claims
+
+    /** A probe counts up to this many instances. */
+    int MAX_COUNTED = 9;
+
+    /** The instances of a consumer. The tenant and the id are null for all instances of the queue. */
+    record Target(
+            String queue, @Nullable String tenant, @Nullable String id) {}
+
+    /**
+     * What a target holds. A paused instance holds nothing.
+     *
+     * @param claimable false only if a claim would find nothing: no new item, no due retry and no expired lease
+     * @param hasDeadItems whether a named instance has some
+     * @param paused whether the queue's child is paused
+     * @param instances 1 for a named instance, or else the queue's number of instances
+     */
+    record Contents(boolean claimable, boolean hasDeadItems, boolean paused, int instances) {}
+
+    /**
+     * Returns what each target holds, which is nothing if it does not exist. One read-only query checks the instances of all
+     * consumers in a process. Updates {@link #generation()}.
+     */
+    List<Contents> contents(List<Target> targets);
+
+    /** Returns the number of each queue's latest change of an instance, or 0 if it has none. */
+    List<Long> latestChanges(List<String> queues);
+
+    /** The result of a bulk claim. {@code drained} names the instances that yielded items and have no others. */
+    record BulkClaim(List<Claim> claims, Set<Long> drained) {}
+
+    /**
+     * Claims items in bulk from instance queues in turn, each in the order of its policy. Skips an instance queue that
+     * another claim is reading, and one that is not <em>plain</em>. An instance queue is not plain if it has items in
+     * flight or in retry backoff, if an earlier claim skipped an item because a previous event of its entity was in
+     * flight, or if it is unordered.
+     *
+     * @param instances distinct instance numbers
+     * @param most the maximum number of items
+     * @param lease the lease duration
+     * @return the items; fewer than requested if instance queues are skipped or empty
+     */
+    BulkClaim claimInBulk(List<Long> instances, int most, Duration lease);
+
+    /**
+     * The result of {@link #claimNext}.
+     *
+     * @param events the events of the claims in their order. Large, missing and unreadable ones are left out
+     * @param unacknowledged the completed items that still need {@link #acknowledge}, because they are held or lost
+     * @param inFlightLimit the instance's limit, or 0 if the claim was refused
+     * @param drained whether the instance yielded items and has no others
+     */
+    record NextClaim(
+            List<Claim> claims,
+            List<LogRecord> events,
+            List<Claim> unacknowledged,
+            int inFlightLimit,
+            boolean drained) {
+
+        public boolean isRefused() {
+            return inFlightLimit == 0;
+        }
     }
+
+    /**
+     * In one transaction, durably acknowledges some first attempts, claims the next items of a FIFO instance beside those in
+     * flight, and reads their events. Updates {@link #generation()}.
+     *
+     * <p>It only acknowledges, and refuses the claim, if the instance has another name or needs {@link #claim}: it is paused
+     * or locked, has held or skipped items or an expired lease, or one of the next items follows one in flight of its entity.
+     */
+    NextClaim claimNext(List<Claim> done, String queue, InstanceQueue instance, int most, Duration lease);
+
+    // Separate claims of first attempts and retries
+
+    /** The cause of a retry whose delay the handler has chosen. It is never claimed early. */
+    String DEFERRED = StoredCauses.DEFERRED;
+
+    /** No later attempt is claimed early. A call that times out may have its effect each time, so repeats need a limit. */
+    int MAX_EARLY_ATTEMPT = 32;
+
+    /**
+     * What to claim. A <em>retry</em> is an item with a stored cause. A <em>suspect</em> is a retry that may be killing the process: its last
+     * lease has expired, and it has two counted failures or a single attempt left.
+     */
+    enum ClaimKind {
+        FIRST,
+        /** Retries, except suspects. */
+        RETRY,
+        /** Retries, including at most one suspect per instance. */
+        SUSPECT
+    }
+
+    /**
+     * A claimed retry.
+     *
+     * @param failures its counted failures
+     * @param early the delay that it had left; zero if it was due
+     */
+    record Retry(int failures, boolean suspect, Duration early) {}
+
+    /**
+     * The result of a claim.
+     *
+     * @param retries describes each of the claims, unless they are first attempts
+     * @param nextRetries the time until the next retry can be claimed, for each instance that has one
+     * @param inFlightLimits the in-flight limit of each instance
+     * @param requeued the instances whose next retry is the first call after a manual requeue or retry
+     */
+    record Claimed(
+            List<Claim> claims,
+            Map<Claim, Retry> retries,
+            Map<Long, Duration> nextRetries,
+            Map<Long, Integer> inFlightLimits,
+            Set<Long> requeued) {}
+
+    /**
+     * Claims items of one kind, so that a consumer decides how much of its time each kind gets. Otherwise acts as
+     * {@link #claim(List, int, Duration, int)}.
+     *
+     * @param age unless null, a retry without counted failures need not be due if its last failure is older than this
+     */
+    Claimed claim(List<Long> instances, int most, Duration lease, int attempts, ClaimKind kind, @Nullable Duration age);
 }

@@ -319,11 +319,9 @@ public interface Cursors<T> {
      * Returns a bound above which {@link #gates} finds no entity. The engine then needs no gate read for new entities.
      *
      * @param attachment the child's attachment
-     * @return at least the highest number of an entity that has a gate or is parked; by default {@link Long#MAX_VALUE}
+     * @return at least the highest number of an entity that has a gate or is parked
      */
-    default long gateBound(Layout.Attachment attachment) {
-        return Long.MAX_VALUE;
-    }
+    long gateBound(Layout.Attachment attachment);
 
     /**
      * The versions that a child had received before a rebuild replaced its attachment, and that the new cursor may

@@ -6,16 +6,10 @@ import dev.fanout.Inspector.DocumentRefresh;
 import dev.fanout.Inspector.DocumentStatus;
 import dev.fanout.Inspector.DocumentWatch;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and controls the stored state of documents, without their definitions. */
 public interface DocumentOperations {
-
-    /** Returns a store's operations, or empty if it has no documents. */
-    static Optional<DocumentOperations> of(Store<?> store) {
-        return store.extension(DocumentOperations.class);
-    }
 
     /** Reads the state of all definitions, ordered by name. */
     List<DocumentStatus> statuses();

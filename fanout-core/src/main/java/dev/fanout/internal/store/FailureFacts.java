@@ -42,9 +42,8 @@ public interface FailureFacts {
     List<Failure> read(Attachment attachment);
 
     /** Returns whether the last failure of a partition is a call of this event that did not return. */
-    static boolean hung(Store<?> store, Attachment attachment, EntityRef entity, long version) {
-        return store.extension(FailureFacts.class).stream()
-                .flatMap(facts -> facts.read(attachment).stream())
+    static boolean hung(Storage<?> store, Attachment attachment, EntityRef entity, long version) {
+        return store.failureFacts().read(attachment).stream()
                 .map(failure -> failure.kind() == Kind.HANGING ? failure.event() : null)
                 .anyMatch(event -> event != null && event.entity().equals(entity) && event.version() == version);
     }

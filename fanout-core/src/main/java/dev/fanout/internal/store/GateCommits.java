@@ -5,8 +5,8 @@ import dev.fanout.internal.store.Cursors.Checkpoint;
 import java.util.Map;
 
 /**
- * Marks a store in which a delivery's transaction can commit only its entity's gate. Such transactions are independent of
- * each other, and the cursor follows in a later checkpoint. The store accepts two more forms of {@link Checkpoint}:
+ * A delivery's transaction can commit only its entity's gate. Such transactions are independent of
+ * each other, and the cursor follows in a later checkpoint. Every store accepts two more forms of {@link Checkpoint}:
  *
  * <ul>
  *   <li>A <em>gate commit</em> has at most one gate, and ends at the checkpoint where it starts. The store fences it and
@@ -22,21 +22,21 @@ import java.util.Map;
  * <p>The next owner needs no confirmation, and so may be of an earlier release. Its lease is committed after the gates that
  * it reads, and a crash loses only the latest commits.
  */
-public interface GateCommits {
+public final class GateCommits {
 
-    GateCommits SUPPORTED = new GateCommits() {};
+    private GateCommits() {}
 
-    static boolean isGateCommit(Checkpoint advance) {
+    public static boolean isGateCommit(Checkpoint advance) {
         return advance.to().equals(advance.from());
     }
 
     /** Returns the gates that a checkpoint requires. */
-    static Map<Long, Long> confirmed(Checkpoint checkpoint) {
+    public static Map<Long, Long> confirmed(Checkpoint checkpoint) {
         return checkpoint.gates().equals(checkpoint.passed()) ? checkpoint.gates() : Map.of();
     }
 
     /** Returns what a checkpoint writes. */
-    static Checkpoint withoutConfirmed(Checkpoint checkpoint) {
+    public static Checkpoint withoutConfirmed(Checkpoint checkpoint) {
         if (confirmed(checkpoint).isEmpty()) {
             return checkpoint;
         }

@@ -42,9 +42,9 @@ public interface Inclusions {
      */
     void backfill(History.Order order, int attachment);
 
-    /** Returns {@link #sources()}, or none for a store without inclusions. */
-    static Map<Integer, List<Integer>> sources(Store<?> store) {
-        return store.extension(Inclusions.class).map(Inclusions::sources).orElse(Map.of());
+    /** Returns a store's {@link #sources()}. */
+    static Map<Integer, List<Integer>> sources(Storage<?> store) {
+        return store.inclusions().sources();
     }
 
     /** Returns a stream and its sources. An event belongs to the stream if it was appended to any of them. */

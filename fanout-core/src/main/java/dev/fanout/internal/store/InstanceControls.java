@@ -23,7 +23,7 @@ public interface InstanceControls {
     Set<Long> paused(List<Long> instances);
 
     /**
-     * Makes the items due that wait for a retry, and returns their number. Until each is claimed, {@link SelectiveClaims} reports it
+     * Makes the items due that wait for a retry, and returns their number. Until each is claimed, {@link Claims} reports it
      * like a manually requeued one.
      */
     long retryNow(long instance);

@@ -68,7 +68,7 @@ public interface ItemRetries {
 
     /**
      * Returns those of some instances that may have a manual requeue or retry waiting, with one index probe each. The result
-     * includes all that {@link SelectiveClaims.Claimed#requeued} would, and may include paused instances and blocked items.
+     * includes all that {@link Claims.Claimed#requeued} would, and may include paused instances and blocked items.
      */
     Set<Long> withManualRetries(List<Long> instances);
 

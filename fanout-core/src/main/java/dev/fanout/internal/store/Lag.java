@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.store;
 
+import dev.fanout.Inspector.TableSize;
 import dev.fanout.Status;
 import dev.fanout.internal.store.Cursors.Cursor;
 import java.time.Duration;
@@ -89,7 +90,7 @@ public interface Lag {
      * @param places each partition of each attached child, including paused children
      * @param historyFrom the latest time before which events of a stream were pruned; empty if none were
      * @param hosts one entry for each attached child that is not paused
-     * @param problems the reported problems that have not expired; a store may limit them to 1,000, errors first
+     * @param problems the reported problems that have not expired; they may be limited to 1,000, errors first
      */
     record Reading(
             List<Lane> lanes,
@@ -130,25 +131,26 @@ public interface Lag {
     Reading read();
 
     /**
-     * Stores the most recent failures. Skips those whose attachment no longer exists.
-     *
-     * @param failures at most one failure per partition of a child
-     */
-    void failed(List<Failed> failures);
-
-    /**
-     * Stores a problem in place of one with the same kind and subject. The default does nothing.
+     * Stores a problem in place of one with the same kind and subject.
      *
      * @param problem the problem
      * @param validFor the time until it expires, by the store's clock
      */
-    default void report(Status.Problem problem, Duration validFor) {}
+    void report(Status.Problem problem, Duration validFor);
 
     /**
-     * Removes a stored problem, if there is one. The default does nothing.
+     * Removes a stored problem, if there is one.
      *
      * @param kind the problem's kind
      * @param subject the problem's subject
      */
-    default void resolve(String kind, String subject) {}
+    void resolve(String kind, String subject);
+
+    // Disk use. The memory store has no tables.
+
+    /** Reads each table's size, and its growth since the oldest sample, largest table first. */
+    List<TableSize> tableSizes();
+
+    /** Stores a sample of the sizes unless a recent one exists, and removes those older than about a day. */
+    void sampleTableSizes();
 }

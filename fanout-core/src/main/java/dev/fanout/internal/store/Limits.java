@@ -3,7 +3,6 @@ package dev.fanout.internal.store;
 
 import dev.fanout.StartRefusedException;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
 
 /** Limits on streams and children, checked at declaration and again when they are stored. */
 public final class Limits {
@@ -33,27 +32,5 @@ public final class Limits {
             throw new StartRefusedException("stream '" + stream + "' has " + children + " children; at most " + CHILDREN
                     + " are allowed: detach one, or move some to a child stream");
         }
-    }
-
-    /**
-     * Checks that a child's declared delay matches the stored one.
-     *
-     * @param child the child's name
-     * @param declared the declared delay
-     * @param stored the stored delay
-     * @throws StartRefusedException if they differ at microsecond precision
-     */
-    public static void checkSameDelay(String child, Duration declared, Duration stored) {
-        if (!stored(declared).equals(stored(stored))) {
-            throw new StartRefusedException("child " + child + " is declared with delay " + declared
-                    + ", but attached with " + stored
-                    + ": stored settings win; declare the same, or change it for all processes with"
-                    + " children().delay(..), also from a process that does not declare the child");
-        }
-    }
-
-    /** Rounds up to microseconds, as the store does. */
-    private static Duration stored(Duration delay) {
-        return delay.plusNanos(999).truncatedTo(ChronoUnit.MICROS);
     }
 }

@@ -3,8 +3,12 @@ package dev.fanout.internal.store;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.internal.store.Layout.PartitionSet;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Reads the published records of streams. */
@@ -47,4 +51,75 @@ public interface Log {
      * @return the event, or empty if no such event is committed
      */
     Optional<Event> event(EntityRef entity, long version);
+
+    // For readers that keep their position in memory. These operations need only the appender role.
+
+    /**
+     * The end of a partition.
+     *
+     * @param position the position after the last record
+     * @param publishedAt the publication time of that record; the epoch if the partition is empty
+     */
+    record Head(long position, Instant publishedAt) {
+
+        /** The head of an empty partition. */
+        public static final Head EMPTY = new Head(0, Instant.EPOCH);
+    }
+
+    /**
+     * The state of a stream in one snapshot.
+     *
+     * @param origin differs between databases, and between the incarnations of one; ends with {@code /emptied} if the
+     *     incarnation began on emptied tables
+     * @param incarnation the incarnation's number
+     * @param erasures how many transactions have erased events
+     * @param stream the stream's number
+     * @param setSizes the sizes of the partition sets, oldest first
+     * @param heads the head of each partition, including sealed ones
+     */
+    record Snapshot(
+            String origin, int incarnation, long erasures, int stream, List<Integer> setSizes, List<Head> heads) {
+
+        /** Returns whether the tables were emptied after an earlier snapshot, so that all records are new. */
+        public boolean isEmptiedSince(Snapshot earlier) {
+            return origin.endsWith("/" + StoredCauses.EMPTIED) && !origin.equals(earlier.origin);
+        }
+
+        /** Returns the state before the first record. */
+        public Snapshot atStart() {
+            return new Snapshot(
+                    origin, incarnation, erasures, stream, setSizes, Collections.nCopies(heads.size(), Head.EMPTY));
+        }
+
+        /** Returns a partition set by its index. */
+        public PartitionSet set(int index) {
+            int first = setSizes.subList(0, index).stream()
+                    .mapToInt(Integer::intValue)
+                    .sum();
+            return new PartitionSet(index, first, setSizes.get(index));
+        }
+    }
+
+    /** Reads a stream's state in one statement, or returns empty if there is no such stream. */
+    Optional<Snapshot> heads(String stream);
+
+    /**
+     * Reads how long the oldest event has waited at each stage before a stream's log, in one snapshot. The stages are the lane
+     * of the stream that takes the appends, and then each forwarding child and its target's lane.
+     *
+     * @return for each stage, empty if nothing waits, and zero if the time is unknown, as for a child that is detached or has
+     *     parked events. No stages if there is no such stream
+     */
+    List<Optional<Duration>> upstreamWaits(String stream);
+
+    /**
+     * Reads how far entities are erased.
+     *
+     * @param from the lowest version of interest, by entity number
+     * @return the highest erased version of each entity that has one from there on
+     */
+    Map<Long, Long> erasedUpTo(Map<Long, Long> from);
+
+    /** Returns the first position from {@code from} on whose event exists, or else the head. Never returns less than {@code from}. */
+    long firstReadable(StreamPartition partition, long from);
 }

@@ -118,13 +118,12 @@ public interface Notifications {
     OptionalLong letGo(int lane);
 
     /**
-     * Notifies all nodes that this process is waiting. The default does nothing, and the waiter falls back to periodic
-     * polling.
+     * Notifies all nodes that this process is waiting.
      *
      * @param awaited the wait
      * @throws dev.fanout.StoreUnavailableException if the notification cannot be sent
      */
-    default void call(Awaited awaited) {}
+    void call(Awaited awaited);
 
     /**
      * Notifies all processes that the waiter should poll again.
@@ -132,5 +131,5 @@ public interface Notifications {
      * @param awaited the wait, as it was received
      * @throws dev.fanout.StoreUnavailableException if the notification cannot be sent
      */
-    default void answer(Awaited awaited) {}
+    void answer(Awaited awaited);
 }

@@ -4,11 +4,13 @@ package dev.fanout.internal.store;
 import dev.fanout.Children.ParkedCause;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
+import dev.fanout.internal.store.Layout.Attachment;
+import java.time.Duration;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads parked (dead-lettered) events and stores operators' requests to requeue or discard them. Only the partition's
@@ -31,7 +33,7 @@ public interface Parked {
      * @param entity the entity
      * @param wish the requested action
      * @param upTo the highest version that was parked at the time of the request; later versions are not covered.
-     *     A store may give 0 for a scheduled retry, which then yields to the other requests
+     *     It may be 0 for a scheduled retry, which then yields to the other requests
      * @param asks the number of requests since the entity was parked, from 1; distinguishes this request from a later
      *     one
      */
@@ -59,26 +61,16 @@ public interface Parked {
     List<LogRecord> events(Layout.Attachment attachment, long entityNo, int limit, long bytes);
 
     /**
-     * Reads the parked events of an entity below a version, newest first. The default reads all of the entity's parked
-     * events, and ignores {@code bytes}.
+     * Reads the parked events of an entity below a version, newest first.
      *
      * @param attachment the child's attachment
      * @param entityNo the entity number
      * @param version the version to start below
      * @param limit the maximum number of events
-     * @param bytes the maximum size of payloads; the first event is always returned
+     * @param bytes the maximum size of payloads, which the memory store ignores; the first event is always returned
      * @return the events, with their original positions and replay flags
      */
-    default List<LogRecord> eventsBefore(
-            Layout.Attachment attachment, long entityNo, long version, int limit, long bytes) {
-        return events(attachment, entityNo, Integer.MAX_VALUE, Long.MAX_VALUE).stream()
-                .filter(record -> record.event().version() < version)
-                .sorted(Comparator.comparingLong(
-                                (LogRecord record) -> record.event().version())
-                        .reversed())
-                .limit(limit)
-                .toList();
-    }
+    List<LogRecord> eventsBefore(Layout.Attachment attachment, long entityNo, long version, int limit, long bytes);
 
     /**
      * Counts the parked events in a range of positions. These events do not count as lost when retention removes them
@@ -124,7 +116,7 @@ public interface Parked {
     }
 
     /**
-     * Lists the parked entities after a position. The default throws {@link UnsupportedOperationException}.
+     * Lists the parked entities after a position.
      *
      * @param attachment the child's attachment
      * @param cause the key of a group; empty for all parked entities
@@ -132,66 +124,131 @@ public interface Parked {
      * @param limit the maximum number of entities
      * @return the entities with their positions, in ascending order
      */
-    default List<Map.Entry<Position, ParkedEntity>> page(
-            Layout.Attachment attachment, Optional<String> cause, Position after, int limit) {
-        throw unsupported("page");
-    }
+    List<Map.Entry<Position, ParkedEntity>> page(
+            Layout.Attachment attachment, Optional<String> cause, Position after, int limit);
 
     /**
-     * Looks up a parked entity. The default throws {@link UnsupportedOperationException}.
+     * Looks up a parked entity.
      *
      * @param attachment the child's attachment
      * @param entity the entity
      * @return the entity and its failure, or empty if it is not parked
      */
-    default Optional<ParkedEntity> find(Layout.Attachment attachment, EntityRef entity) {
-        throw unsupported("find");
-    }
+    Optional<ParkedEntity> find(Layout.Attachment attachment, EntityRef entity);
 
     /**
-     * Reads how often an entity has failed. Each retry calls this, so it should not read the entity's parked events. The default
-     * uses {@link #find}.
-     *
-     * @param attachment the child's attachment
-     * @param request the request for the entity
-     * @return the attempts, under the version of the event that failed last; empty if the entity is not parked
-     */
-    default Map<Long, Integer> attempts(Layout.Attachment attachment, Request request) {
-        try {
-            return find(attachment, request.entity())
-                    .map(found -> Map.of(found.version(), found.attempts()))
-                    .orElse(Map.of());
-        } catch (UnsupportedOperationException olderStore) {
-            return Map.of();
-        }
-    }
-
-    /**
-     * Groups the parked entities as {@link ParkedCause} describes. A key has 1 to 64 lower-case hexadecimal digits. The
-     * default throws {@link UnsupportedOperationException}.
+     * Groups the parked entities as {@link ParkedCause} describes. A key has 1 to 64 lower-case hexadecimal digits.
      *
      * @param attachment the child's attachment
      * @param limit the maximum number of groups
      * @return the groups, largest first; groups of equal size are ordered by their first position
      */
-    default List<ParkedCause> causes(Layout.Attachment attachment, int limit) {
-        throw unsupported("causes");
-    }
+    List<ParkedCause> causes(Layout.Attachment attachment, int limit);
 
     /**
-     * Stores a request like {@link #request} for each entity of a group. The default throws {@link
-     * UnsupportedOperationException}.
+     * Stores a request like {@link #request} for each entity of a group.
      *
      * @param attachment the child's attachment
      * @param cause the key of the group
      * @param wish the requested action
      * @return the number of entities affected
      */
-    default long requestByCause(Layout.Attachment attachment, String cause, Action wish) {
-        throw unsupported("requestByCause");
-    }
+    long requestByCause(Layout.Attachment attachment, String cause, Action wish);
 
-    private UnsupportedOperationException unsupported(String method) {
-        return new UnsupportedOperationException(getClass().getName() + " does not implement Parked." + method);
-    }
+    // Retry schedules
+
+    /** An entity that a queue instance's filter function has parked. */
+    record InstanceEntity(String instance, EntityRef entity) {}
+
+    /**
+     * Requests a requeue of due, retryable entities that have no pending request, and returns their number.
+     *
+     * <p>A row that was retried n times is <em>due</em> once its last failure is as old as interval n, or the last interval, by the
+     * database's clock. The retry is counted atomically, so nodes may call this concurrently. A manual requeue resets the count.
+     */
+    int retryParked(Attachment attachment, List<Duration> schedule, int limit);
+
+    /**
+     * The parked entities of an attachment.
+     *
+     * @param automatic those that wait for an automatic retry; at least 1
+     * @param others those that do not
+     */
+    record Waiting(int attachment, long automatic, long others) {}
+
+    /**
+     * Like {@link #retryParked}, for the entities that wait for an automatic retry. An entity waits from a failure that is
+     * {@linkplain Cursors.Blocked#automatic marked so} until one of these occurs:
+     *
+     * <ul>
+     *   <li>It has had a retry for each interval. The last interval does not repeat.
+     *   <li>It fails permanently, or five times in a row without the mark, or in a release that does not know the mark.
+     *   <li>Its last failure is older than {@code staleAfter}.
+     * </ul>
+     */
+    int retryTransient(Attachment attachment, List<Duration> schedule, Duration staleAfter, int limit);
+
+    /** Lists the attachments with entities that wait for an automatic retry, under a schedule of {@code retries} intervals. */
+    List<Waiting> waiting(int retries, Duration staleAfter);
+
+    /** Returns whether an entity that has just failed waits for an automatic retry, by the rule of {@link #retryTransient}. */
+    boolean isWaiting(Attachment attachment, long entityNo, int retries);
+
+    /**
+     * Requests a requeue of a partition's entities that wait for a retry, due or not, and returns their number. It does not
+     * count the retry, so that restarts cannot use up a schedule.
+     *
+     * @param declared true for the entities of {@link #retryParked}, false for those of {@link #retryTransient}
+     */
+    int retryNow(Attachment attachment, int partition, boolean declared, int retries, Duration staleAfter);
+
+    /**
+     * Requeues the due dead items that died of counted failures or expired leases, and returns their number. It selects and counts as
+     * {@link #retryParked} does.
+     */
+    int retryDead(String queue, List<Duration> schedule, int limit);
+
+    /**
+     * Returns due entities for the caller to unpark. If it does not, they are due again after the next interval. It selects and counts as
+     * {@link #retryParked} does.
+     */
+    List<InstanceEntity> takeDueInstanceEntities(String queue, List<Duration> schedule, int limit);
+
+    // Search and selection by operators
+
+    /** A bound that excludes nothing, and that every store can represent. */
+    Instant UNBOUNDED = Instant.parse("9999-01-01T00:00:00Z");
+
+    /**
+     * A parked entity and the first of its parked events.
+     *
+     * @param upTo the version of the last of these events; 0 if there are none
+     * @param events their number
+     * @param publishedAt the latest publication time among them
+     */
+    record Selected(long entityNo, Instant parkedAt, long upTo, long events, Instant publishedAt) {}
+
+    /** Reads the database's clock. */
+    Instant now();
+
+    /** Pages like {@link #page}. An empty text matches all; the id and the cause match substrings, ignoring case. */
+    List<Map.Entry<Position, ParkedEntity>> search(
+            Attachment attachment, String tenant, String id, String cause, Position after, int limit);
+
+    /**
+     * Reads, in one snapshot and by entity number, the entities that were parked up to a time, each with its events up to
+     * the last one that was published up to another time.
+     */
+    List<Selected> select(
+            Attachment attachment,
+            @Nullable String causeKey,
+            @Nullable EntityRef entity,
+            Instant parkedUntil,
+            Instant publishedUntil);
+
+    /**
+     * Stores a request like {@link #request} for each entity that is still parked, which covers its versions up to
+     * {@link Selected#upTo()}. Returns the number of entities.
+     */
+    long requestSelected(Attachment attachment, List<Selected> selected, Action action);
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.store;
 
-/** The table in which triggers record changes by topic, for the periodic work of children. A store without triggers has none. */
+/** The table in which triggers record changes by topic, for the periodic work of children. The memory store has no triggers, so only tests add changes there. */
 public interface PendingChanges {
 
     /** Returns whether a topic has unresolved changes. Costs one statement. */

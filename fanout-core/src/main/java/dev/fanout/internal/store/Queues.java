@@ -227,15 +227,13 @@ public interface Queues {
     /**
      * Counts the items that count towards a depth limit. Items that are retried after a failure do not, nor do those that
      * a claim has put behind them. At most 10,000 items are exempt, and at most 100 of entities whose failures may be an
-     * outage. The default counts all waiting items.
+     * outage.
      *
      * @param instances the instance numbers
      * @param atMost the cap on each count
      * @return the counts, by instance number
      */
-    default Map<Long, Integer> backlogs(Collection<Long> instances, int atMost) {
-        return depths(instances, atMost);
-    }
+    Map<Long, Integer> backlogs(Collection<Long> instances, int atMost);
 
     /**
      * Returns the operations on entities that are blocked for instances.

@@ -6,7 +6,6 @@ import dev.fanout.RateLimits.Limit;
 import dev.fanout.RateLimits.Target;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Stores rate limits, and the schedule on which processes reserve their permits. A store renames and deletes the limits
@@ -19,11 +18,6 @@ public interface RateLimitRecords {
 
     /** How long a limit counts as throttled after the start of a reservation that had to wait. */
     Duration THROTTLED_FOR = Duration.ofSeconds(5);
-
-    /** Returns the store's records, or empty if it does not support rate limits. */
-    static Optional<RateLimitRecords> of(Store<?> store) {
-        return store.extension(RateLimitRecords.class);
-    }
 
     /** The origin of a stored rate. The names are stored. */
     enum Source {

@@ -22,7 +22,7 @@ import java.util.Set;
  *
  * <ul>
  *   <li>{@link Outbox#publish} ignores the partition of an outbox row, and places the row in the current set.
- *   <li>{@link Store#open} accepts any declared number of partitions.
+ *   <li>{@link Storage#open} accepts any declared number of partitions.
  *   <li>A child that is attached from the beginning starts in the first set, and any other child in the current one.
  *       The blocked entities of a reattached queue move to that set, as in {@link #pass}.
  *   <li>A set has <em>ended</em> once retention has removed a record of a later set. A new child or queue instance
@@ -85,7 +85,7 @@ public interface Repartitioning {
     /**
      * Assigns the parked entities of a sealed partition to their partitions in the next set, if only requeue and discard
      * requests keep the attachment from {@linkplain #pass passing}. The requests stay pending there. The store moves nothing
-     * if the lease is lost, and may skip locked entities. The default returns false, so the requests finish first.
+     * if the lease is lost, and may skip locked entities.
      *
      * @param lease the lease of the partition
      * @param attachment the attachment
@@ -95,9 +95,7 @@ public interface Repartitioning {
      * @return whether the attachment has finished the set, apart from requests
      * @since 0.7.0
      */
-    default boolean handOverParked(Lease lease, Layout.Attachment attachment, int set, int partition, Set<Long> busy) {
-        return false;
-    }
+    boolean handOverParked(Lease lease, Layout.Attachment attachment, int set, int partition, Set<Long> busy);
 
     /**
      * Rejects a new queue instance that would start in a partition set that its queue has passed.

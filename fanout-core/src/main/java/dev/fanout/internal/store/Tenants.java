@@ -3,7 +3,6 @@ package dev.fanout.internal.store;
 
 import dev.fanout.Event;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Reads published events by tenant. A stream that is partitioned by tenant numbers each tenant's events in the
@@ -25,15 +24,4 @@ public interface Tenants {
      * @throws UnreadableException if the result is too large to read at once
      */
     List<Event> read(int stream, String tenant, long after, int limit, long bytes);
-
-    /**
-     * Supports the default of {@link Store#extension}, for a decorator of the store that does not forward that method.
-     *
-     * @param <E> the interface
-     * @param type the interface's class
-     * @return the extension of the store to which these operations belong; empty by default
-     */
-    default <E> Optional<E> extension(Class<E> type) {
-        return Optional.empty();
-    }
 }

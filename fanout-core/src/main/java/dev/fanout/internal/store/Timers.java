@@ -104,15 +104,9 @@ public interface Timers<T> {
         /**
          * Returns the timers to delete in the transaction. The store reports those of a deleted entity as dropped.
          *
-         * @param appends accepts {@code tx}, unlike those of a decorator with another handle type
+         * @param appends the store's own, which accepts {@code tx} also if a wrapper has changed the handle's type
          */
         List<Key> fire(T tx, Appends<T> appends, List<Due> due);
-    }
-
-    /** Returns the timers of a store, if it has any. */
-    @SuppressWarnings("unchecked") // callers check an application's handle with accepts
-    static <T> Optional<Timers<T>> of(Store<T> store) {
-        return store.extension(Timers.class).map(timers -> (Timers<T>) timers);
     }
 
     /** Refuses what an append may contain, but a timer may not. */
@@ -152,9 +146,6 @@ public interface Timers<T> {
      */
     boolean exists(T tx, String name, boolean inDefaultTenant);
 
-    /** Returns whether a handle has this store's type. That of a decorator may not. */
-    boolean accepts(Object tx);
-
     /** Stores a child's {@link TimerProblems#skipped} in the application's transaction, until it is resolved. */
     void reportSkipped(T tx, String child);
 
@@ -181,17 +172,13 @@ public interface Timers<T> {
     void awaitAndFire(Blocked timer, Lock lock, Duration timeout, int limit, long bytes, Firing<T> firing);
 
     /** Returns whether {@link #fire} failed because it would have had to wait for a lock. */
-    default boolean isLockConflict(RuntimeException failure) {
-        return false;
-    }
+    boolean isLockConflict(RuntimeException failure);
 
     /**
      * Returns whether a child has parked first deliveries that may schedule or cancel timers, which a replay would not
      * do. False for a self-gated child, and if no timer was ever scheduled.
      */
-    default boolean hasParkedCalls(String child) {
-        return false;
-    }
+    boolean hasParkedCalls(String child);
 
     /** Postpones timers after a failed attempt. Skips those that are locked or were rescheduled. */
     void postpone(List<Retry> retries);

@@ -60,7 +60,7 @@ final class CommitWatermark {
         this.watermark = now;
     }
 
-    /** Applies the result of {@link dev.fanout.internal.store.LogHeads#upstreamWaits}, which ran between two times. */
+    /** Applies the result of {@link dev.fanout.internal.store.Log#upstreamWaits}, which ran between two times. */
     void update(List<Optional<Duration>> waits, long begun, long ended) {
         boolean initial = stages.isEmpty();
         if (waits.size() != stages.size()) {

@@ -6,9 +6,9 @@ import dev.fanout.Settings;
 import dev.fanout.Subscriber.Gap;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.store.Layout.PartitionSet;
-import dev.fanout.internal.store.LogHeads.Snapshot;
+import dev.fanout.internal.store.Log.Snapshot;
 import dev.fanout.internal.store.LogRecord;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.internal.store.UnreadableException;
 import dev.fanout.internal.topology.EngineConfig;
@@ -24,7 +24,7 @@ final class LogPager {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(LogPager.class);
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final EngineConfig<?> config;
     private final String stream;
 
@@ -34,7 +34,7 @@ final class LogPager {
     /** Events in delivery order, or the reason why the next ones cannot be read. */
     record Page(List<BufferedEvent> events, @Nullable Gap gap) {}
 
-    LogPager(Store<?> store, EngineConfig<?> config, String stream) {
+    LogPager(Storage<?> store, EngineConfig<?> config, String stream) {
         this.store = store;
         this.config = config;
         this.stream = stream;

@@ -2,7 +2,7 @@
 package dev.fanout.internal.subscription;
 
 import dev.fanout.internal.store.Layout.PartitionSet;
-import dev.fanout.internal.store.LogHeads.Snapshot;
+import dev.fanout.internal.store.Log.Snapshot;
 import dev.fanout.internal.topology.Filters;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;

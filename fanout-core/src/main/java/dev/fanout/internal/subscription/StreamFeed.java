@@ -6,7 +6,7 @@ import dev.fanout.Event;
 import dev.fanout.Payload;
 import dev.fanout.Settings;
 import dev.fanout.Subscriber.Gap;
-import dev.fanout.internal.store.LogHeads.Snapshot;
+import dev.fanout.internal.store.Log.Snapshot;
 import dev.fanout.internal.store.Platform;
 import java.time.Duration;
 import java.util.ArrayList;

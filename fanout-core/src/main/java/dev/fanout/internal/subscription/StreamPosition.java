@@ -2,8 +2,8 @@
 package dev.fanout.internal.subscription;
 
 import dev.fanout.internal.store.Layout.PartitionSet;
-import dev.fanout.internal.store.LogHeads.Head;
-import dev.fanout.internal.store.LogHeads.Snapshot;
+import dev.fanout.internal.store.Log.Head;
+import dev.fanout.internal.store.Log.Snapshot;
 import java.time.Instant;
 import java.util.Arrays;
 

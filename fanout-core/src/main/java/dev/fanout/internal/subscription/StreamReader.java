@@ -5,10 +5,10 @@ import dev.fanout.ClosedException;
 import dev.fanout.Subscriber.Gap;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
-import dev.fanout.internal.store.LogHeads;
-import dev.fanout.internal.store.LogHeads.Snapshot;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.Log.Snapshot;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.subscription.LogPager.Page;
 import dev.fanout.internal.topology.EngineConfig;
 import java.time.Duration;
@@ -35,7 +35,7 @@ final class StreamReader implements Worker {
 
     private final StreamFeed feed;
     private final Function<String, @Nullable Snapshot> heads;
-    private final LogHeads logHeads;
+    private final Log logHeads;
     private final EngineConfig<?> config;
     private final Platform platform;
     private final LogPager pager;
@@ -59,11 +59,11 @@ final class StreamReader implements Worker {
             StreamFeed feed,
             Function<String, @Nullable Snapshot> heads,
             @Nullable Snapshot initial,
-            Store<?> store,
+            Storage<?> store,
             EngineConfig<?> config) {
         this.feed = feed;
         this.heads = heads;
-        this.logHeads = store.extension(LogHeads.class).orElseThrow();
+        this.logHeads = store.log();
         this.config = config;
         this.platform = store.platform();
         this.pager = new LogPager(store, config, feed.stream());

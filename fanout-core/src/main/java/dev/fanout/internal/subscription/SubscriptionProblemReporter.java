@@ -6,7 +6,7 @@ import dev.fanout.internal.lag.StallReporter;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.EngineConfig;
 import java.time.Duration;
 import java.util.HashMap;
@@ -26,7 +26,7 @@ final class SubscriptionProblemReporter implements Worker {
 
     private final StreamFeed feed;
     private final StreamReader reader;
-    private final Store<?> store;
+    private final Storage<?> store;
     private final Duration late;
     private final Duration pollInterval;
     private final String subject;
@@ -34,7 +34,7 @@ final class SubscriptionProblemReporter implements Worker {
     /** The time of the last report, by kind. */
     private final Map<String, Long> reported = new HashMap<>();
 
-    SubscriptionProblemReporter(StreamFeed feed, StreamReader reader, Store<?> store, EngineConfig<?> config) {
+    SubscriptionProblemReporter(StreamFeed feed, StreamReader reader, Storage<?> store, EngineConfig<?> config) {
         this.feed = feed;
         this.reader = reader;
         this.store = store;

@@ -11,10 +11,9 @@ import dev.fanout.Subscription;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.WorkerRunner;
-import dev.fanout.internal.store.LogHeads;
-import dev.fanout.internal.store.LogHeads.Snapshot;
+import dev.fanout.internal.store.Log.Snapshot;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.subscription.LocalSubscription.Request;
 import dev.fanout.internal.topology.EngineConfig;
 import java.util.HashSet;
@@ -32,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Subscriptions {
 
-    private final Store<?> store;
+    private final Storage<?> store;
     private final EngineConfig<?> config;
     private final Platform platform;
     private final DatabaseOutageTracker databaseOutageTracker;
@@ -58,7 +57,7 @@ public final class Subscriptions {
      * @param listen starts listening for notifications, if the process does not yet
      */
     public Subscriptions(
-            Store<?> store,
+            Storage<?> store,
             EngineConfig<?> config,
             DatabaseOutageTracker databaseOutageTracker,
             Runnable requireOpen,
@@ -114,10 +113,6 @@ public final class Subscriptions {
 
     /** Returns null if the database is unreachable. */
     private @Nullable Snapshot initialSnapshot(String stream) {
-        if (store.extension(LogHeads.class).isEmpty()) {
-            throw new UnsupportedOperationException(store.getClass().getName()
-                    + " does not support subscriptions: use the PostgreSQL or the in-memory store");
-        }
         Snapshot snapshot;
         try {
             snapshot = heads(stream);
@@ -133,7 +128,7 @@ public final class Subscriptions {
 
     private @Nullable Snapshot heads(String stream) {
         requireOpen.run();
-        return store.extension(LogHeads.class).orElseThrow().heads(stream).orElse(null);
+        return store.log().heads(stream).orElse(null);
     }
 
     private RunningFeed create(String stream, @Nullable Snapshot initial) {

@@ -2,7 +2,7 @@
 package dev.fanout.internal.subscription;
 
 import dev.fanout.Subscriber.Gap;
-import dev.fanout.internal.store.LogHeads.Snapshot;
+import dev.fanout.internal.store.Log.Snapshot;
 import dev.fanout.internal.store.Platform;
 import dev.fanout.internal.subscription.LogPager.Page;
 import dev.fanout.internal.subscription.StreamFeed.Window;

@@ -5,7 +5,7 @@ import dev.fanout.Settings;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.Timers;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -23,7 +23,7 @@ public final class ContendedTimerWorker<T> implements Worker {
 
     private static final Duration LONGEST_WAIT = Duration.ofMillis(500);
 
-    private final Store<T> store;
+    private final Storage<T> store;
     private final Platform platform;
     private final TimerTransaction<T> transaction;
     private final long bytes;
@@ -31,7 +31,7 @@ public final class ContendedTimerWorker<T> implements Worker {
 
     private Map<Timers.Key, Contention> contentions = Map.of();
 
-    public ContendedTimerWorker(Store<T> store, Settings settings, TimerTransaction<T> transaction) {
+    public ContendedTimerWorker(Storage<T> store, Settings settings, TimerTransaction<T> transaction) {
         this.store = store;
         this.platform = store.platform();
         this.transaction = transaction;
@@ -42,7 +42,7 @@ public final class ContendedTimerWorker<T> implements Worker {
 
     @Override
     public NextStep step() {
-        Timers<T> timers = Timers.of(store).orElseThrow();
+        Timers<T> timers = store.timers();
         List<Contention> busy = busy(timers.blocked());
         if (busy.isEmpty()) {
             return NextStep.ON_SIGNAL;

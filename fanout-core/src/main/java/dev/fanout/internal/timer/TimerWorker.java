@@ -5,9 +5,9 @@ import dev.fanout.Settings;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
+import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.SharedPolls;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.Timers;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -33,13 +33,13 @@ public final class TimerWorker<T> implements Worker {
     /** During a backlog, every so many batches the worker assumes that it has skipped a locked timer. */
     private static final int BATCHES_PER_CHECK = 20;
 
-    private final Store<T> store;
+    private final Storage<T> store;
     private final Platform platform;
     private final Settings settings;
     private final TimerTransaction<T> transaction;
     private final Runnable onBlocked;
     private final Backoff lockBackoff;
-    private final SharedPolls sharedPolls;
+    private final Leases leases;
 
     /** The halves of failed batches. */
     private final Deque<List<Timers.Key>> suspects = new ArrayDeque<>();
@@ -51,14 +51,14 @@ public final class TimerWorker<T> implements Worker {
     private long batches;
     private volatile long fastPollUntil;
 
-    public TimerWorker(Store<T> store, Settings settings, TimerTransaction<T> transaction, Runnable onBlocked) {
+    public TimerWorker(Storage<T> store, Settings settings, TimerTransaction<T> transaction, Runnable onBlocked) {
         this.store = store;
         this.platform = store.platform();
         this.settings = settings;
         this.transaction = transaction;
         this.onBlocked = onBlocked;
         this.lockBackoff = new Backoff(platform, Duration.ofMillis(10), Duration.ofMillis(500));
-        this.sharedPolls = store.extension(SharedPolls.class).orElse(poll -> Duration.ZERO);
+        this.leases = store.leases();
         this.fastPollUntil = platform.nanoTime();
     }
 
@@ -75,24 +75,21 @@ public final class TimerWorker<T> implements Worker {
 
     @Override
     public NextStep step() {
-        Timers<T> timers = Timers.of(store).orElse(null);
-        if (timers == null) {
-            return NextStep.ON_SIGNAL;
-        }
+        Timers<T> timers = store.timers();
         if (!suspects.isEmpty()) {
             fire(timers, suspects.pop());
             return NextStep.NOW;
         }
         long now = platform.nanoTime();
         boolean periodic = periodicPollAt != null && now - periodicPollAt >= 0 && now - fastPollUntil >= 0;
-        long postponed = periodic ? sharedPolls.share(SharedPolls.TIMERS).toNanos() : 0;
+        long postponed = periodic ? leases.share(Leases.TIMERS).toNanos() : 0;
         periodicPollAt = null;
         if (postponed > 0) {
             periodicPollAt = now + postponed;
             return new NextStep(postponed, true);
         }
         Timers.Poll poll = timers.poll();
-        if (!poll.due() && platform.nanoTime() - now < SharedPolls.SLOW_POLL.toNanos()) {
+        if (!poll.due() && platform.nanoTime() - now < Leases.SLOW_POLL.toNanos()) {
             periodicPollAt = now + settings.pollInterval().toNanos();
         }
         if (poll.due() && fire(timers, List.of())) {

@@ -3,10 +3,9 @@ package dev.fanout.internal.topology;
 
 import dev.fanout.internal.store.AttachmentEpochs;
 import dev.fanout.internal.store.Cursors.Counts;
-import dev.fanout.internal.store.FilterHistories;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToLongFunction;
@@ -37,7 +36,7 @@ public final class DeliveryGaps {
      *
      * @param awaitsParked whether the rebuild waits for the child's parked events, or delivers them as new
      */
-    public static String epochSuffix(Store<?> store, Layout layout, Attachment child, boolean awaitsParked) {
+    public static String epochSuffix(Storage<?> store, Layout layout, Attachment child, boolean awaitsParked) {
         List<String> lasting = new ArrayList<>(widenings(store, child));
         for (Attachment parent : UpstreamChain.upstream(layout, child)) {
             lasting.addAll(widenings(store, parent));
@@ -55,9 +54,8 @@ public final class DeliveryGaps {
         return hasGaps ? AttachmentEpochs.withGaps(fingerprint) : fingerprint;
     }
 
-    private static List<String> widenings(Store<?> store, Attachment child) {
-        return store.extension(FilterHistories.class).stream()
-                .flatMap(histories -> histories.filterHistories(List.of(child.child())).values().stream())
+    private static List<String> widenings(Storage<?> store, Attachment child) {
+        return store.filterHistories().filterHistories(List.of(child.child())).values().stream()
                 .flatMap(history -> history.filters().stream()
                         .filter(earlier ->
                                 !DeclaredFilter.parse(earlier).covers(DeclaredFilter.parse(history.current())))
@@ -65,7 +63,7 @@ public final class DeliveryGaps {
                 .toList();
     }
 
-    private static long count(Store<?> store, Layout layout, Attachment child, ToLongFunction<Counts> counter) {
+    private static long count(Storage<?> store, Layout layout, Attachment child, ToLongFunction<Counts> counter) {
         return IntStream.range(0, layout.stream(child.stream()).orElseThrow().partitions())
                 .mapToObj(partition -> store.cursors().cursor(child, partition).counts())
                 .mapToLong(counter)

@@ -3,7 +3,7 @@ package dev.fanout.internal.topology;
 
 import dev.fanout.Event;
 import dev.fanout.Filter;
-import dev.fanout.internal.store.ErasureEvidence.ErasedTypes;
+import dev.fanout.internal.store.Erasures.ErasedTypes;
 import dev.fanout.internal.upcast.Upcasters;
 import java.util.HashSet;
 import java.util.List;

@@ -4,7 +4,7 @@ package dev.fanout.internal.topology;
 import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.util.stream.IntStream;
 
 /** Determines which events a child never received because it, or a child upstream, was attached after them. */
@@ -15,7 +15,7 @@ public final class EventsBeforeAttachment {
     /**
      * Returns the highest entity number for which the child may lack older events; 0 if it started at the beginning.
      */
-    public static long lacksUpTo(Store<?> store, Layout layout, Attachment child) {
+    public static long lacksUpTo(Storage<?> store, Layout layout, Attachment child) {
         long older = store.history()
                 .beginning(child.child())
                 .map(History.Beginning::lastEntity)
@@ -27,7 +27,7 @@ public final class EventsBeforeAttachment {
         return complete ? 0 : older;
     }
 
-    private static boolean beganAtZero(Store<?> store, Layout layout, Attachment child) {
+    private static boolean beganAtZero(Storage<?> store, Layout layout, Attachment child) {
         Layout.Stream stream = layout.stream(child.stream()).orElseThrow();
         return IntStream.range(0, stream.partitions())
                 .mapToObj(partition -> store.cursors().cursor(child, partition))

@@ -112,4 +112,14 @@ final class ListedLeases implements Leases {
             throw new StoreUnavailableException("cut off", null);
         }
     }
+
+    @Override
+    public Duration share(int poll) {
+        return Duration.ZERO;
+    }
+
+    @Override
+    public Map<Long, Integer> schemaVersions() {
+        return Map.of();
+    }
 }

@@ -14,7 +14,6 @@ import dev.fanout.internal.lag.PartitionFailureBuffer;
 import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.MemoryBudget;
-import dev.fanout.internal.log.RecordSourceKind;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.PoolLimiter;
 import dev.fanout.internal.runtime.TestPlatform;
@@ -56,8 +55,7 @@ final class CursorWorkerFixture implements LeaseGuard, RetryScheduler {
                         new Lease("child/search/0", 1, 1),
                         new Attachment(1, "search", "PLAIN", 1, "e", false, delay, OptionalInt.empty(), 0),
                         PARTITION,
-                        new CursorStoreAccess<>(
-                                store.log(), store.cursors(), store.parked(), null, null, RecordSourceKind.LOG),
+                        CursorStoreAccess.of(store.storage()),
                         new ChildRuntime<>(
                                 spec,
                                 ChildFilter.ALL,

@@ -4,32 +4,24 @@ package dev.fanout.internal.cursor;
 import static dev.fanout.internal.cursor.Records.record;
 
 import dev.fanout.EntityRef;
-import dev.fanout.Event;
-import dev.fanout.ParkedEntity;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.store.Appends;
-import dev.fanout.internal.store.Attachments;
-import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.CrashNotes;
 import dev.fanout.internal.store.Cursors;
-import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.Erasures;
+import dev.fanout.internal.store.EventAttempts;
+import dev.fanout.internal.store.EventDiscards;
 import dev.fanout.internal.store.FencedException;
-import dev.fanout.internal.store.History;
-import dev.fanout.internal.store.Lag;
-import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
-import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.Log.Batch;
+import dev.fanout.internal.store.LogProbes;
 import dev.fanout.internal.store.LogRecord;
-import dev.fanout.internal.store.Notifications;
-import dev.fanout.internal.store.Outbox;
 import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.Queues;
-import dev.fanout.internal.store.Retention;
 import dev.fanout.internal.store.StaleStateException;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
+import dev.fanout.internal.store.StoreParts;
 import dev.fanout.internal.store.StreamPartition;
-import dev.fanout.internal.store.Tenants;
 import dev.fanout.internal.store.UnreadableException;
 import java.time.Duration;
 import java.time.Instant;
@@ -43,7 +35,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** As much of a store as one cursor needs: a log, a cursor with gates, and what is set aside. */
-public final class ListedStore implements Store<Object> {
+public final class ListedStore {
 
     public final ListedLog log;
     final ListedCursors cursors = new ListedCursors();
@@ -55,7 +47,7 @@ public final class ListedStore implements Store<Object> {
     }
 
     /** Its clock is the platform's, counted from the epoch. */
-    public static final class ListedLog implements Log {
+    public static final class ListedLog {
 
         public final List<LogRecord> records = new ArrayList<>();
         boolean down;
@@ -78,8 +70,7 @@ public final class ListedStore implements Store<Object> {
             return Instant.EPOCH.plusNanos(platform.nanoTime());
         }
 
-        @Override
-        public Batch read(StreamPartition partition, long from, int limit, long bytes, Duration delay) {
+        Batch read(StreamPartition partition, long from, int limit, long bytes, Duration delay) {
             reads++;
             if (down) {
                 throw new StoreUnavailableException("down", null);
@@ -100,11 +91,6 @@ public final class ListedStore implements Store<Object> {
                     .map(next -> Duration.between(due, next.committedAt()))
                     .filter(wait -> !wait.isNegative() && !wait.isZero());
             return new Batch(ready, dueIn);
-        }
-
-        @Override
-        public Optional<Event> event(EntityRef entity, long version) {
-            throw new UnsupportedOperationException();
         }
     }
 
@@ -172,125 +158,50 @@ public final class ListedStore implements Store<Object> {
         }
 
         @Override
+        public long gateBound(Attachment attachment) {
+            return Long.MAX_VALUE;
+        }
+
+        @Override
         public Gate gate(Attachment attachment, EntityRef entity) {
             throw new UnsupportedOperationException();
         }
     }
 
-    /** Nobody asks for anything. */
-    private static final class NothingAsked implements Parked {
-        @Override
-        public long count(Layout.Attachment attachment, int partition, long from, long to) {
-            return 0;
-        }
-
-        @Override
-        public List<Request> requests(Attachment attachment, int partition, int limit) {
-            return List.of();
-        }
-
-        @Override
-        public List<LogRecord> events(Attachment attachment, long entityNo, int limit, long bytes) {
-            return List.of();
-        }
-
-        @Override
-        public long request(Attachment attachment, Optional<EntityRef> entity, Action wish) {
-            return 0;
-        }
-
-        @Override
-        public List<ParkedEntity> list(Attachment attachment, int limit) {
-            return List.of();
-        }
+    /** Returns the parts that a cursor calls. Nobody asks for anything, and nothing has crashed or is erased. */
+    Storage<Object> storage() {
+        return StoreParts.storage(
+                platform,
+                cursors,
+                StoreParts.part(
+                        Log.class,
+                        Map.of(
+                                "read",
+                                args -> log.read(
+                                        (StreamPartition) args[0],
+                                        (long) args[1],
+                                        (int) args[2],
+                                        (long) args[3],
+                                        (Duration) args[4]),
+                                "firstReadable",
+                                args -> args[1])),
+                StoreParts.part(
+                        Parked.class,
+                        Map.of(
+                                "count",
+                                args -> 0L,
+                                "requests",
+                                args -> List.of(),
+                                "events",
+                                args -> List.of(),
+                                "list",
+                                args -> List.of())),
+                StoreParts.part(
+                        LogProbes.class, Map.of("containsAll", args -> log.records.containsAll((List<?>) args[1]))),
+                StoreParts.part(CrashNotes.class, Map.of("crashes", args -> CrashNotes.Crashes.NONE)),
+                StoreParts.part(EventAttempts.class, Map.of("storeLimit", args -> null)),
+                StoreParts.part(EventDiscards.class, Map.of("discards", args -> List.of())),
+                StoreParts.part(
+                        Erasures.class, Map.of("erasedVersions", args -> Map.of(), "ofChild", args -> Map.of())));
     }
-
-    @Override
-    public Platform platform() {
-        return platform;
-    }
-
-    @Override
-    public Log log() {
-        return log;
-    }
-
-    @Override
-    public Tenants tenants() {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public Cursors<Object> cursors() {
-        return cursors;
-    }
-
-    @Override
-    public Parked parked() {
-        return new NothingAsked();
-    }
-
-    @Override
-    public Layout open(Declaration declaration) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public Appends<Object> appends() {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public Outbox outbox() {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public Attachments attachments() {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public Retention retention() {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public Lag lag() {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public Queues queues() {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public Claims claims() {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public History history() {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public Leases leases() {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public Notifications notifications() {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void take() {}
-
-    @Override
-    public void checkMayRun() {}
-
-    @Override
-    public void close() {}
 }

@@ -275,5 +275,11 @@ class PollSchedulerTest {
 
         @Override
         public void stop() {}
+
+        @Override
+        public void call(Awaited awaited) {}
+
+        @Override
+        public void answer(Awaited awaited) {}
     }
 }

@@ -217,4 +217,10 @@ final class WakeWorld implements Interleavings.World, Notifications {
     public void stop() {
         throw new UnsupportedOperationException();
     }
+
+    @Override
+    public void call(Awaited awaited) {}
+
+    @Override
+    public void answer(Awaited awaited) {}
 }

@@ -14,13 +14,13 @@ import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Layout.Stream;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Retention;
+import dev.fanout.internal.store.StoreParts;
 import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -40,7 +40,13 @@ class RetentionWorkerTest {
     private List<Attachment> attachments = List.of();
     private Duration retention = Duration.ofDays(1);
     private final RetentionWorker retentionWorker = new RetentionWorker(
-            lease, records, this::layout, Settings.defaults().slabRecords(10), platform, new Owned(), Optional.empty());
+            lease,
+            records,
+            this::layout,
+            Settings.defaults().slabRecords(10),
+            platform,
+            new Owned(),
+            StoreParts.noPendingChanges());
 
     @Test
     void nothing_is_removed_on_the_first_reading_of_the_clock() {

@@ -8,6 +8,7 @@ import dev.fanout.LagLimits;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.MigrationMode;
 import dev.fanout.postgres.PostgresStore;
 import java.net.UnknownHostException;
@@ -131,13 +132,13 @@ final class Session implements AutoCloseable {
         Declaration nothing = new Declaration(List.of(), List.of(), new LazyCodec(), Settings.defaults());
         try (PostgresStore store = store(builder -> builder.migration(MigrationMode.MIGRATE))) {
             try {
-                store.open(nothing);
+                Storage.of(store).lifecycle().open(nothing);
             } catch (StartRefusedException e) {
                 if (!(e.getCause() instanceof SQLException sql && LOCK_NOT_AVAILABLE.equals(sql.getSQLState()))) {
                     throw e;
                 }
                 // An engine also makes two attempts to get the locks.
-                store.open(nothing);
+                Storage.of(store).lifecycle().open(nothing);
             }
         }
     }

@@ -2,7 +2,7 @@
 package dev.fanout.jdbc.internal;
 
 import dev.fanout.FanoutException;
-import dev.fanout.internal.store.Appends;
+import dev.fanout.Work;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -36,7 +36,7 @@ public final class NoCloseConnectionProxy implements InvocationHandler {
     }
 
     /** Runs a reset on a proxy. It may roll back only a transaction that has failed or has written nothing. */
-    public static <R> R run(Connection connection, Appends.Work<Connection, R> work) throws Exception {
+    public static <R> R run(Connection connection, Work<Connection, R> work) throws Exception {
         NoCloseConnectionProxy handler = new NoCloseConnectionProxy(connection);
         // Without a pool, applications can cast the connection to the driver's interfaces.
         Class<?> type = connection instanceof BaseConnection ? BaseConnection.class : Connection.class;

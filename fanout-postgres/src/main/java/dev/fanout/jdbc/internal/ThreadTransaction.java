@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.jdbc.internal;
 
-import dev.fanout.EntityRef;
-import dev.fanout.internal.store.Appends;
 import dev.fanout.internal.store.Appends.EntityAppend;
 import java.sql.Connection;
 import java.util.ArrayList;
@@ -17,24 +15,6 @@ import org.jspecify.annotations.Nullable;
  * If that thread waits for one of its locks on another connection, it waits for ever. Confined to that thread.
  */
 public final class ThreadTransaction implements AutoCloseable {
-
-    /** The store's extension for a caller that takes other locks before it appends. */
-    public interface LockCheck {
-
-        /**
-         * Throws if another transaction of this thread has locked one of the entities.
-         *
-         * @param tx the transaction that needs the locks, or null if it has not begun
-         */
-        void check(@Nullable Connection tx, List<EntityRef> entities);
-    }
-
-    /** A store's extension that runs a transaction for a thread which may already hold a connection of the pool. */
-    public interface Independent {
-
-        /** Runs the work, and commits it unless it throws. */
-        <R> R run(Appends.Work<Connection, R> work) throws Exception;
-    }
 
     private static final ThreadLocal<List<ThreadTransaction>> OPEN = ThreadLocal.withInitial(ArrayList::new);
 

@@ -25,10 +25,12 @@ import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import dev.fanout.Codec;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
+import dev.fanout.Store;
 import dev.fanout.internal.bridge.CallThread;
 import dev.fanout.internal.bridge.FanoutThread;
 import dev.fanout.internal.json.Codecs;
 import dev.fanout.internal.store.DocumentOperations;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.Doctor;
 import dev.fanout.postgres.PostgresStore;
 import java.time.Clock;
@@ -51,7 +53,13 @@ import java.util.stream.Stream;
 @AnalyzeClasses(packages = "dev.fanout", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
 
-    private static final String[] CORE = {"dev.fanout", "dev.fanout.spi..", "dev.fanout.internal.."};
+    private static final String[] CORE = {"dev.fanout", "dev.fanout.internal.."};
+
+    /** The internal packages that other modules may use. */
+    private static final String[] SHARED = {
+        "dev.fanout.internal.store", "dev.fanout.internal.problem", "dev.fanout.internal.bridge"
+    };
+
     private static final String DOCUMENT_CLASS = "dev\\.fanout\\..*[Dd]ocument.*";
     private static final Set<String> CLOCKS = Set.of("nanoTime", "currentTimeMillis", "now");
     private static final List<String> TIMES = List.of("java.lang.System", "java.time.");
@@ -83,9 +91,9 @@ class ArchitectureTest {
     /** {@code Inspector} and {@code Rebuilds} have released methods for documents, which the admin package passes to the store. */
     @ArchTest
     static final ArchRule the_engine_names_no_document_class = noClasses()
-            .that(resideInAnyPackage("dev.fanout.internal..", "dev.fanout.spi..")
+            .that(resideInAnyPackage("dev.fanout.internal..")
                     .and(not(resideInAPackage("dev.fanout.internal.admin")))
-                    .and(not(belongToAnyOf(DocumentOperations.class))))
+                    .and(not(belongToAnyOf(DocumentOperations.class, Storage.class))))
             .should()
             .haveNameMatching(DOCUMENT_CLASS)
             .orShould()
@@ -160,13 +168,12 @@ class ArchitectureTest {
                             || (owner.equals(Collections.class.getName()) && method.equals("shuffle"))));
 
     @ArchTest
-    static final ArchRule the_engine_is_reached_through_the_api_and_the_spi_only = noClasses()
+    static final ArchRule the_engine_is_reached_through_the_api_and_the_shared_packages_only = noClasses()
             .that(not(resideInAnyPackage("dev.fanout.internal.."))
                     .and(not(isFanout()))
                     .and(not(CODEC)))
             .should()
-            .dependOnClassesThat()
-            .resideInAPackage("dev.fanout.internal..");
+            .dependOnClassesThat(resideInAPackage("dev.fanout.internal..").and(resideOutsideOfPackages(SHARED)));
 
     @ArchTest
     static final ArchRule the_insides_of_the_store_are_its_own = noClasses()
@@ -186,28 +193,28 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule the_nouns_of_the_api_see_nothing_but_each_other = noClasses()
-            .that(resideInAPackage("dev.fanout").and(not(isFanout())).and(not(CODEC)))
+            .that(resideInAPackage("dev.fanout")
+                    .and(not(isFanout()))
+                    .and(not(CODEC))
+                    .and(not(belongToAnyOf(Store.class))))
             .should()
             .dependOnClassesThat(resideInAPackage("dev.fanout..").and(not(resideInAPackage("dev.fanout"))));
 
     @ArchTest
-    static final ArchRule the_spi_sees_the_api_and_itself = noClasses()
-            .that()
-            .resideInAPackage("dev.fanout.spi")
-            .should()
-            .dependOnClassesThat(
-                    resideInAPackage("dev.fanout..").and(not(resideInAnyPackage("dev.fanout", "dev.fanout.spi"))));
-
-    @ArchTest
     static final ArchRule the_engine_does_not_know_who_puts_it_together = noClasses()
             .that()
-            .resideInAnyPackage("dev.fanout.spi", "dev.fanout.internal..")
+            .resideInAPackage("dev.fanout.internal..")
+            .and()
+            .resideOutsideOfPackage("dev.fanout.internal.bridge")
             .should()
             .dependOnClassesThat(isFanout());
 
     @ArchTest
     static final ArchRule engine_packages_use_earlier_packages_only = ordered(
             "dev.fanout.internal",
+            "store",
+            "problem",
+            "bridge",
             "json",
             "runtime",
             "failure",
@@ -308,7 +315,7 @@ class ArchitectureTest {
             .and()
             .areAssignableTo(RuntimeException.class)
             .and()
-            .resideInAnyPackage("dev.fanout", "dev.fanout.spi", "dev.fanout.postgres..")
+            .resideInAnyPackage("dev.fanout", "dev.fanout.internal.store", "dev.fanout.postgres..")
             .should()
             .beAssignableTo("dev.fanout.FanoutException");
 
@@ -320,7 +327,7 @@ class ArchitectureTest {
     private static final class Packages implements SliceAssignment {
 
         private static final DescribedPredicate<JavaClass> FRONT =
-                belongToAnyOf(Fanout.class, FanoutBuilder.class, PostgresStore.class, Doctor.class);
+                belongToAnyOf(Fanout.class, FanoutBuilder.class, Store.class, PostgresStore.class, Doctor.class);
 
         @Override
         public SliceIdentifier getIdentifierOf(JavaClass one) {

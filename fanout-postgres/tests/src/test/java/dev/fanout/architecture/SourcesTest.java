@@ -34,9 +34,9 @@ class SourcesTest {
     /** The experiment's schedule, backoff and polling interval are what it measures. Its tests do not sleep. */
     private static final String EXPERIMENT = "docs/examples/dual-write/src/main/";
 
-    /** The qualified name of an internal class outside {@code spi.internal}, unless it is in a string. */
-    private static final Pattern INTERNAL_CLASS =
-            Pattern.compile("(?<![\".])dev\\.fanout\\.(?!spi\\.)[a-z.]*internal\\.[a-z.]*[A-Z]\\w*");
+    /** The qualified name of an internal class outside the packages that all modules share, unless it is in a string. */
+    private static final Pattern INTERNAL_CLASS = Pattern.compile(
+            "(?<![\".])dev\\.fanout\\.(?!internal\\.(?:store|problem|bridge)\\.)[a-z.]*internal\\.[a-z.]*[A-Z]\\w*");
 
     private static final Path ROOT = root();
 

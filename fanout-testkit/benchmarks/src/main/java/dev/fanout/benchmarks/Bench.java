@@ -4,6 +4,7 @@ package dev.fanout.benchmarks;
 import dev.fanout.Codec;
 import dev.fanout.Settings;
 import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.DatabaseTemplate;
 import dev.fanout.testkit.EmbeddedPostgres;
@@ -61,7 +62,9 @@ final class Bench implements AutoCloseable {
 
     private static void migrate(DataSource source) {
         try (PostgresStore store = PostgresStore.of(source)) {
-            store.open(new Declaration(List.of(), List.of(), Codec.defaultCodec(), Settings.defaults()));
+            Storage.of(store)
+                    .lifecycle()
+                    .open(new Declaration(List.of(), List.of(), Codec.defaultCodec(), Settings.defaults()));
         }
     }
 

@@ -10,7 +10,7 @@ import dev.fanout.FanoutListener;
 import dev.fanout.InstanceSpec;
 import dev.fanout.benchmarks.Way.Appender;
 import dev.fanout.benchmarks.Ways.Address;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.TestDatabase;
 import dev.fanout.testkit.virtual.ReadingStore;
@@ -35,12 +35,12 @@ final class Family implements AutoCloseable {
         this.database = database;
         this.pool = Connections.pool(Address.of(database));
         ApplicationTable.create(pool);
-        Store<Connection> store =
-                new ReadingStore<>(PostgresStore.of(pool), (log, partition, from, limit, bytes, delay) -> {
+        Storage<Connection> store =
+                ReadingStore.around(Storage.of(PostgresStore.of(pool)), (log, partition, from, limit, bytes, delay) -> {
                     logReads.increment();
                     return log.read(partition, from, limit, bytes, delay);
                 });
-        FanoutBuilder<Connection> builder = Fanout.builder(store).stream(
+        FanoutBuilder<Connection> builder = Fanout.builder(store.asStore()).stream(
                         "things", s -> s.entities(Way.ENTITY_TYPE).partitions(partitions))
                 .listener(new Counts(delivered));
         children.forEach((name, spec) -> builder.child(name, c -> spec.apply(c.of("things"))));

@@ -3,9 +3,9 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.Rebuild;
 import dev.fanout.internal.store.Attachments.Stored;
-import dev.fanout.internal.store.ErasureEvidence.ErasedTypes;
-import dev.fanout.internal.store.ErasureEvidence.OfChild;
-import dev.fanout.internal.store.ErasureEvidence.OfQueue;
+import dev.fanout.internal.store.Erasures.ErasedTypes;
+import dev.fanout.internal.store.Erasures.OfChild;
+import dev.fanout.internal.store.Erasures.OfQueue;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.testkit.memory.ErasureTable.ErasureRow;

@@ -3,15 +3,15 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.Entity;
 import dev.fanout.EntityRef;
+import dev.fanout.Work;
 import dev.fanout.internal.store.Appends;
 import dev.fanout.internal.store.Layout;
-import dev.fanout.internal.store.OrderedBatches;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
 /** Implements {@link Appends} in memory. */
-final class MemoryAppends implements Appends<MemoryTransaction>, OrderedBatches {
+final class MemoryAppends implements Appends<MemoryTransaction> {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -43,11 +43,6 @@ final class MemoryAppends implements Appends<MemoryTransaction>, OrderedBatches 
                     .anyMatch(one -> one.no() == attachment.no() && one.epoch().equals(attachment.epoch()));
             return isAttached && tx.problemWrites.add(() -> database.rebuilds.countIgnored(attachment.no(), appends));
         });
-    }
-
-    @Override
-    public <E> Optional<E> extension(Class<E> type) {
-        return storeConfig.extensions().find(type);
     }
 
     private void wake(MemoryTransaction tx, List<EntityAppend> batch, List<Result> results) {
@@ -93,5 +88,15 @@ final class MemoryAppends implements Appends<MemoryTransaction>, OrderedBatches 
                 return result;
             });
         }
+    }
+
+    @Override
+    public <R> R inIndependentTransaction(Work<MemoryTransaction, R> work) throws Exception {
+        return inTransaction(work);
+    }
+
+    @Override
+    public void refuseSelfDeadlock(MemoryTransaction tx, List<EntityRef> entities) {
+        // Only the Spring starter takes other locks before it appends, and it runs on PostgreSQL.
     }
 }

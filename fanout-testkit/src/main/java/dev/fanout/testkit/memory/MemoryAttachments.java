@@ -8,7 +8,6 @@ import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.DeclarationChanges;
-import dev.fanout.internal.store.DeclaredDelays;
 import dev.fanout.internal.store.FilterHistories;
 import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Layout;
@@ -31,7 +30,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Attachments} in memory. */
-final class MemoryAttachments implements Attachments, DeclaredDelays, FilterHistories {
+final class MemoryAttachments implements Attachments, FilterHistories {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;

@@ -220,4 +220,13 @@ final class MemoryAuditRecords implements AuditRecords {
     public boolean remove(String audit) {
         return nodeConnection.write(() -> database.audits.remove(audit));
     }
+
+    /** This store has no rows whose revision could tell. */
+    @Override
+    public boolean isWrittenByDelivery(int attachment, EntityState entity, String revision) {
+        return false;
+    }
+
+    @Override
+    public void extendDelivery(int attachment, EntityState entity) {}
 }

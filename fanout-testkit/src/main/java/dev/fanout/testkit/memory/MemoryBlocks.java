@@ -6,8 +6,8 @@ import dev.fanout.ParkedEntity;
 import dev.fanout.internal.store.Blocks;
 import dev.fanout.internal.store.BoundedUnparking;
 import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Parked.Action;
-import dev.fanout.internal.store.ParkedSelections;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -75,7 +75,7 @@ record MemoryBlocks(MemoryDatabase database, NodeConnection nodeConnection, Stor
     @Override
     public long unpark(String queue, String tenant, String id, Optional<EntityRef> entity, Action action) {
         long discards = action == Action.DISCARD ? Long.MAX_VALUE : 0;
-        return unparkUntil(queue, tenant, id, entity, ParkedSelections.UNBOUNDED, discards);
+        return unparkUntil(queue, tenant, id, entity, Parked.UNBOUNDED, discards);
     }
 
     @Override
@@ -86,7 +86,7 @@ record MemoryBlocks(MemoryDatabase database, NodeConnection nodeConnection, Stor
 
     @Override
     public void unparkOnSchedule(String queue, String id, EntityRef entity) {
-        unpark(queue, entity.tenant(), id, Optional.of(entity), ParkedSelections.UNBOUNDED, 0, true);
+        unpark(queue, entity.tenant(), id, Optional.of(entity), Parked.UNBOUNDED, 0, true);
     }
 
     private long unpark(

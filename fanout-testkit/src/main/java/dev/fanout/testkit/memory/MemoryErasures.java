@@ -6,7 +6,6 @@ import dev.fanout.internal.store.Appends.EntityAppend;
 import dev.fanout.internal.store.Appends.NewEvent;
 import dev.fanout.internal.store.Appends.Route;
 import dev.fanout.internal.store.Blocks.Block;
-import dev.fanout.internal.store.ErasureEvidence;
 import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Platform;
@@ -26,7 +25,7 @@ import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 
 /** Implements {@link Erasures} in memory, with one entity per transaction. */
-final class MemoryErasures implements Erasures, ErasureEvidence {
+final class MemoryErasures implements Erasures {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -184,4 +183,8 @@ final class MemoryErasures implements Erasures, ErasureEvidence {
                 .limit(limit)
                 .toList());
     }
+
+    /** This store has no rollups. */
+    @Override
+    public void removeEmptyGroups(String tenant) {}
 }

@@ -34,7 +34,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Implements {@link History}, including rebuilds, in memory. */
-final class MemoryHistory extends MemoryHistoryPolicies implements History {
+final class MemoryHistory extends MemoryHistoryPolicies {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;

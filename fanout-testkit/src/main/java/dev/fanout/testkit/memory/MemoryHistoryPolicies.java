@@ -3,7 +3,7 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.EntityRef;
 import dev.fanout.HistoryPolicy;
-import dev.fanout.internal.store.HistoryPolicies;
+import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Lease;
@@ -18,8 +18,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Implements {@link HistoryPolicies} in memory. */
-class MemoryHistoryPolicies implements HistoryPolicies {
+/** Implements {@link History} in memory. */
+abstract class MemoryHistoryPolicies implements History {
 
     private final MemoryDatabase tables;
     private final NodeConnection connection;
@@ -176,5 +176,17 @@ class MemoryHistoryPolicies implements HistoryPolicies {
             tables.leases.fence(lease);
             return new PolicyPruning(tables, rule, now).prune(after, limit);
         });
+    }
+
+    /** This store keeps no summary. */
+    @Override
+    public boolean summarizeLogs() {
+        return false;
+    }
+
+    /** This store keeps no scans. */
+    @Override
+    public Progress resume() {
+        return new Progress(0, Map.of());
     }
 }

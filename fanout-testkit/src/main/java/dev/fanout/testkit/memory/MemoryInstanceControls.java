@@ -2,9 +2,9 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.Queue.InstanceStatus;
+import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.InstanceControls;
 import dev.fanout.internal.store.Layout.Attachment;
-import dev.fanout.internal.store.SelectiveClaims;
 import dev.fanout.testkit.memory.ClaimTable.ItemState;
 import dev.fanout.testkit.memory.ClaimTable.UnsettledItem;
 import dev.fanout.testkit.memory.QueueTable.InstanceRow;
@@ -91,7 +91,7 @@ record MemoryInstanceControls(MemoryDatabase database, NodeConnection nodeConnec
                 row.spec().id(),
                 database.queues.isPaused(row.no()),
                 retrying.size(),
-                latest.map(entry -> entry.cause().isEmpty() ? SelectiveClaims.DEFERRED : entry.cause())
+                latest.map(entry -> entry.cause().isEmpty() ? Claims.DEFERRED : entry.cause())
                         .orElse(null),
                 latest.map(UnsettledItem::since).orElse(null),
                 retrying.stream()

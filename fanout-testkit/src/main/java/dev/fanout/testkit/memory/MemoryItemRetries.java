@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.Claims.InstanceQueue;
 import dev.fanout.internal.store.ItemRetries;
-import dev.fanout.internal.store.SelectiveClaims;
 import dev.fanout.testkit.memory.QueueTable.InstanceRow;
 import java.time.Duration;
 import java.time.Instant;
@@ -101,7 +101,7 @@ record MemoryItemRetries(MemoryDatabase database, NodeConnection nodeConnection)
 
     private List<ClaimTable.UnsettledItem> failedItems(long instance, Instant now) {
         return database.claims.retrying(instance, now).stream()
-                .filter(entry -> !entry.cause().isEmpty() && !entry.cause().equals(SelectiveClaims.DEFERRED))
+                .filter(entry -> !entry.cause().isEmpty() && !entry.cause().equals(Claims.DEFERRED))
                 .toList();
     }
 

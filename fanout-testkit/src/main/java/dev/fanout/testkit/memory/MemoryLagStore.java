@@ -2,6 +2,7 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.HistoryPolicy;
+import dev.fanout.Inspector.TableSize;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.Status;
@@ -252,15 +253,6 @@ final class MemoryLagStore implements Lag {
     }
 
     @Override
-    public void failed(List<Failed> failures) {
-        nodeConnection.writeAsync(() -> {
-            Instant now = database.clock.instant();
-            failures.stream().filter(this::isAttached).forEach(failed -> database.progress.failed(failed, now));
-            return true;
-        });
-    }
-
-    @Override
     public void report(Status.Problem problem, Duration validFor) {
         nodeConnection.writeAsync(() -> {
             database.problems.report(problem, database.clock.instant().plus(validFor));
@@ -276,7 +268,13 @@ final class MemoryLagStore implements Lag {
         });
     }
 
-    private boolean isAttached(Failed failed) {
-        return !database.layout.hasEnded(failed.attachment());
+    @Override
+    public List<TableSize> tableSizes() {
+        return List.of();
+    }
+
+    @Override
+    public void sampleTableSizes() {
+        // Memory has no tables.
     }
 }

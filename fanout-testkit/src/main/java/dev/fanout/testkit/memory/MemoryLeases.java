@@ -6,7 +6,6 @@ import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.SharedPolls;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -17,7 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Implements {@link Leases} in memory. */
-final class MemoryLeases implements Leases, SharedPolls, CrashNotes {
+final class MemoryLeases implements Leases, CrashNotes {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -165,5 +164,10 @@ final class MemoryLeases implements Leases, SharedPolls, CrashNotes {
             database.wakes.released(self);
             return true;
         });
+    }
+
+    @Override
+    public Map<Long, Integer> schemaVersions() {
+        return Map.of();
     }
 }

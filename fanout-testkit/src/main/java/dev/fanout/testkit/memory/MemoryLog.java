@@ -6,7 +6,6 @@ import dev.fanout.Event;
 import dev.fanout.internal.store.Frontier;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Log;
-import dev.fanout.internal.store.LogHeads;
 import dev.fanout.internal.store.LogProbes;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.StreamPartition;
@@ -23,7 +22,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Implements {@link Log} in memory. */
-final class MemoryLog implements Log, LogHeads, LogProbes {
+final class MemoryLog implements Log, LogProbes {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;

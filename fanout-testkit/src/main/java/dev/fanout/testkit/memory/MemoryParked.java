@@ -7,11 +7,10 @@ import dev.fanout.ParkedEntity;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Parked;
-import dev.fanout.internal.store.ParkedSelections;
-import dev.fanout.internal.store.ScheduledRetries;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -20,7 +19,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Parked} in memory. */
-final class MemoryParked implements Parked, ParkedSelections, ScheduledRetries {
+final class MemoryParked implements Parked {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -44,6 +43,18 @@ final class MemoryParked implements Parked, ParkedSelections, ScheduledRetries {
                 () -> LogTable.upTo(database.parked.events(attachment, entityNo), limit, bytes).stream()
                         .map(row -> row.record(storeConfig.codec()))
                         .toList());
+    }
+
+    @Override
+    public List<LogRecord> eventsBefore(
+            Layout.Attachment attachment, long entityNo, long version, int limit, long bytes) {
+        return events(attachment, entityNo, Integer.MAX_VALUE, Long.MAX_VALUE).stream()
+                .filter(record -> record.event().version() < version)
+                .sorted(Comparator.comparingLong(
+                                (LogRecord record) -> record.event().version())
+                        .reversed())
+                .limit(limit)
+                .toList();
     }
 
     @Override

@@ -4,7 +4,6 @@ package dev.fanout.testkit.memory;
 import dev.fanout.Event;
 import dev.fanout.internal.store.Tenants;
 import java.util.List;
-import java.util.Optional;
 
 /** Implements {@link Tenants} in memory. */
 final class MemoryTenants implements Tenants {
@@ -27,10 +26,5 @@ final class MemoryTenants implements Tenants {
                                 .event(storeConfig.codec(), logRow.tenantSequence())
                                 .in(database.layout.incarnation()))
                         .toList());
-    }
-
-    @Override
-    public <E> Optional<E> extension(Class<E> type) {
-        return storeConfig.extensions().find(type);
     }
 }

@@ -79,11 +79,6 @@ final class MemoryTimers implements Timers<MemoryTransaction> {
     }
 
     @Override
-    public boolean accepts(Object tx) {
-        return tx instanceof MemoryTransaction;
-    }
-
-    @Override
     public void reportSkipped(MemoryTransaction tx, String child) {
         nodeConnection.read(() -> {
             tx.requireLive();
@@ -237,5 +232,10 @@ final class MemoryTimers implements Timers<MemoryTransaction> {
         return nodeConnection.write(() -> database.timers.removeIf(row -> entity == null
                 ? row.timer().key().tenant().equals(tenant)
                 : row.timer().entity().equals(entity)));
+    }
+
+    @Override
+    public boolean isLockConflict(RuntimeException failure) {
+        return false;
     }
 }

@@ -89,7 +89,7 @@ final class ProgressTable {
                 .toList();
     }
 
-    void failed(Failed failed, Instant now) {
+    private void failed(Failed failed, Instant now) {
         undoLog.removeIf(facts, new CursorKey(failed.attachment(), failed.partition())::equals);
         undoLog.put(
                 failures,

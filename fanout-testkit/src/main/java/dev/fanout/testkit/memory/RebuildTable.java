@@ -7,7 +7,7 @@ import dev.fanout.Status.Problem;
 import dev.fanout.internal.problem.RebuildProblems;
 import dev.fanout.internal.store.History.Beginning;
 import dev.fanout.internal.store.History.Place;
-import dev.fanout.internal.store.HistoryPolicies.PrunedType;
+import dev.fanout.internal.store.History.PrunedType;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Layout.Rebuilding;
 import java.time.Instant;

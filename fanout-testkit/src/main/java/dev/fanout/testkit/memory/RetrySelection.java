@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Claims.Claim;
-import dev.fanout.internal.store.SelectiveClaims;
-import dev.fanout.internal.store.SelectiveClaims.ClaimKind;
-import dev.fanout.internal.store.SelectiveClaims.Claimed;
-import dev.fanout.internal.store.SelectiveClaims.Retry;
+import dev.fanout.internal.store.Claims.ClaimKind;
+import dev.fanout.internal.store.Claims.Claimed;
+import dev.fanout.internal.store.Claims.Retry;
 import dev.fanout.testkit.memory.ClaimTable.UnsettledItem;
 import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** Chooses the held items of one call of {@link SelectiveClaims}, and describes them in its result. */
+/** Chooses the held items of one call of {@link Claims}, and describes them in its result. */
 record RetrySelection(
         ClaimKind kind, int attempts, Instant now, @Nullable Duration age, Claimed result) {
 
@@ -19,8 +19,8 @@ record RetrySelection(
         boolean early = age != null
                 && entry.since().isBefore(now.minus(age))
                 && entry.failures() == 0
-                && entry.attempts() < SelectiveClaims.MAX_EARLY_ATTEMPT
-                && !entry.cause().equals(SelectiveClaims.DEFERRED);
+                && entry.attempts() < Claims.MAX_EARLY_ATTEMPT
+                && !entry.cause().equals(Claims.DEFERRED);
         return early || !entry.due().isAfter(now) ? Duration.ZERO : Duration.between(now, entry.due());
     }
 

@@ -3,12 +3,10 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.Codec;
 import dev.fanout.Settings;
-import dev.fanout.internal.store.Extensions;
 
 /** The codec and settings that a node declared when it opened its store. */
 final class StoreConfig {
 
-    private final Extensions extensions = new Extensions();
     private volatile Codec codec = UnopenedCodec.INSTANCE;
     private volatile Settings settings = Settings.defaults();
 
@@ -23,9 +21,5 @@ final class StoreConfig {
 
     Settings settings() {
         return settings;
-    }
-
-    Extensions extensions() {
-        return extensions;
     }
 }

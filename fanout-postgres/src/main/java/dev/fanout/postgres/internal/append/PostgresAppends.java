@@ -6,9 +6,9 @@ import dev.fanout.Entity;
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import dev.fanout.Payload;
+import dev.fanout.Work;
 import dev.fanout.internal.store.Appends;
 import dev.fanout.internal.store.Layout;
-import dev.fanout.internal.store.OrderedBatches;
 import dev.fanout.jdbc.internal.ThreadTransaction;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Parameters;
@@ -35,7 +35,7 @@ import java.util.Set;
  * <p>A failed statement aborts the application's transaction. This class therefore validates what it can before sending
  * anything, and the statements return conflicts and duplicates as values instead of errors.
  */
-public final class PostgresAppends implements Appends<Connection>, OrderedBatches {
+public final class PostgresAppends implements Appends<Connection> {
 
     private final StoreContext storeContext;
     private final LayoutRegistry layoutRegistry;
@@ -87,11 +87,6 @@ public final class PostgresAppends implements Appends<Connection>, OrderedBatche
         } catch (SQLException e) {
             throw failure(tx, "counting the ignored appends of " + attachment.child(), e);
         }
-    }
-
-    @Override
-    public <E> Optional<E> extension(Class<E> type) {
-        return storeContext.extensions().find(type);
     }
 
     /** Keeps an append from overtaking the events that wait for the commit of the same transaction. */
@@ -242,5 +237,15 @@ public final class PostgresAppends implements Appends<Connection>, OrderedBatche
     @Override
     public <R> R inTransaction(Work<Connection, R> work) throws Exception {
         return storeContext.connectionRunner().applicationTransaction("running a transaction", work);
+    }
+
+    @Override
+    public <R> R inIndependentTransaction(Work<Connection, R> work) throws Exception {
+        return storeContext.overflowTransactions().run(work);
+    }
+
+    @Override
+    public void refuseSelfDeadlock(Connection tx, List<EntityRef> entities) {
+        storeContext.selfDeadlockGuard().check(tx, entities);
     }
 }

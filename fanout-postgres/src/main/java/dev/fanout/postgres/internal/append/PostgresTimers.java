@@ -88,11 +88,6 @@ public final class PostgresTimers implements Timers<Connection> {
     }
 
     @Override
-    public boolean accepts(Object tx) {
-        return tx instanceof Connection;
-    }
-
-    @Override
     public void reportSkipped(Connection tx, String child) {
         try (NamedStatement call = prepareInApplication(tx, "append/report-skipped-timer")) {
             Status.Problem problem = TimerProblems.skipped(child);

@@ -10,7 +10,6 @@ import dev.fanout.internal.problem.TimerProblems;
 import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.Cursors.Cursor;
 import dev.fanout.internal.store.Lag;
-import dev.fanout.internal.store.TableSizes;
 import dev.fanout.postgres.internal.audit.AuditRows;
 import dev.fanout.postgres.internal.jdbc.CounterColumns;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
@@ -33,7 +32,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Reads lag and status from the public monitoring views, and stores the latest failures and reported problems. */
-public final class PostgresLagStore implements Lag, TableSizes {
+public final class PostgresLagStore implements Lag {
 
     private final StoreContext storeContext;
     private final PooledConnectionRunner connectionRunner;
@@ -167,21 +166,6 @@ public final class PostgresLagStore implements Lag, TableSizes {
     private static Optional<Duration> duration(ResultSet row, String column) throws SQLException {
         long micros = row.getLong(column);
         return row.wasNull() ? Optional.empty() : Optional.of(Duration.of(micros, ChronoUnit.MICROS));
-    }
-
-    @Override
-    public void failed(List<Failed> failures) {
-        transactions.run("storing failures", (connection, opening, openingResults) -> {
-            try (NamedStatement call = statements.prepare(connection, opening, "cluster/store-failures")) {
-                call.add(storeContext.idleTimeout())
-                        .setInts("attachments", failures, Failed::attachment)
-                        .set(
-                                "partitions",
-                                failures.stream().mapToInt(Failed::partition).toArray())
-                        .setCauses("causes", failures, Failed::cause);
-                return call.execute();
-            }
-        });
     }
 
     @Override

@@ -4,8 +4,6 @@ package dev.fanout.postgres.internal.cluster;
 import dev.fanout.FanoutException;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases;
-import dev.fanout.internal.store.NodeVersions;
-import dev.fanout.internal.store.SharedPolls;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
@@ -43,7 +41,7 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * <p>No clocks are compared: nodes detect a dead peer by observing its heartbeat counter.
  */
-public final class PostgresLeases implements Leases, NodeVersions, SharedPolls, AutoCloseable {
+public final class PostgresLeases implements Leases, AutoCloseable {
 
     private final StoreContext storeContext;
     private final PooledConnectionRunner connectionRunner;

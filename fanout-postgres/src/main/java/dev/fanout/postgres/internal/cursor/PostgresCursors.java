@@ -5,9 +5,9 @@ import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import dev.fanout.HandlerTimeoutException;
 import dev.fanout.Status.Problem;
+import dev.fanout.Work;
 import dev.fanout.internal.bridge.DeliveryTransaction;
 import dev.fanout.internal.bridge.SharedTransaction;
-import dev.fanout.internal.store.Appends;
 import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.Cursors;
 import dev.fanout.internal.store.FencedException;
@@ -432,7 +432,7 @@ public final class PostgresCursors implements Cursors<Connection> {
      * @param reset empties the projection's tables
      * @throws Exception what the reset threw
      */
-    public void reset(Appends.Work<Connection, ?> reset) throws Exception {
+    public void reset(Work<Connection, ?> reset) throws Exception {
         if (interceptor == null) {
             connectionRunner.applicationTransaction(
                     "running a transaction", tx -> NoCloseConnectionProxy.run(tx, reset));

@@ -7,8 +7,6 @@ import dev.fanout.ParkedEntity;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Parked;
-import dev.fanout.internal.store.ParkedSelections;
-import dev.fanout.internal.store.ScheduledRetries;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
@@ -34,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * Reads parked events, and records requeue and discard requests. The partition's owner executes them ({@link
  * FullCheckpointCall}).
  */
-public final class PostgresParked implements Parked, ParkedSelections, ScheduledRetries {
+public final class PostgresParked implements Parked {
 
     private final StoreContext storeContext;
     private final PooledConnectionRunner connectionRunner;
@@ -395,18 +393,6 @@ public final class PostgresParked implements Parked, ParkedSelections, Scheduled
                         .add(entity.type())
                         .add(entity.id());
                 return call.results().all(PostgresParked::entity).stream().findFirst();
-            }
-        });
-    }
-
-    @Override
-    public Map<Long, Integer> attempts(Attachment attachment, Request request) {
-        return connectionRunner.autocommit("reading a parked entity's attempts", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "cursor/read-attempts")) {
-                call.add(attachment.no()).add(request.entityNo());
-                return call.results().all(row -> Map.of(row.getLong(1), row.getInt(2))).stream()
-                        .findFirst()
-                        .orElse(Map.of());
             }
         });
     }

@@ -3,7 +3,6 @@ package dev.fanout.postgres.internal.erasure;
 
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
-import dev.fanout.internal.store.ErasureEvidence;
 import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Limits;
@@ -29,7 +28,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Implements {@link Erasures} with the SQL functions of the schema, and reads who received the erased entities. */
-public final class PostgresErasures implements Erasures, ErasureEvidence {
+public final class PostgresErasures implements Erasures {
 
     /** A transaction takes no further entity once it has rewritten this many events. */
     private static final int EVENTS_PER_TRANSACTION = 10_000;

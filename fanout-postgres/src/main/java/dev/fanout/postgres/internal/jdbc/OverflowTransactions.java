@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.jdbc;
 
-import dev.fanout.internal.store.Appends;
-import dev.fanout.jdbc.internal.ThreadTransaction;
+import dev.fanout.Work;
 import java.sql.Connection;
 import java.util.concurrent.Semaphore;
 import javax.sql.DataSource;
@@ -11,7 +10,7 @@ import javax.sql.DataSource;
  * Runs a transaction on a new direct connection if the pool is full. Threads that each hold a pooled connection would
  * otherwise wait for each other. The last of them to borrow sees the full pool, so it always ends. Thread-safe.
  */
-final class OverflowTransactions implements ThreadTransaction.Independent {
+public final class OverflowTransactions {
 
     private final Semaphore connections = new Semaphore(2, true);
     private final StoreContext context;
@@ -22,8 +21,8 @@ final class OverflowTransactions implements ThreadTransaction.Independent {
         this.pool = pool;
     }
 
-    @Override
-    public <R> R run(Appends.Work<Connection, R> work) throws Exception {
+    /** Runs the work, and commits it unless it throws. */
+    public <R> R run(Work<Connection, R> work) throws Exception {
         boolean mayBeFull = DirectConnections.usageOf(pool)
                 .map(usage -> usage.state().active() >= usage.state().size())
                 .orElse(true);

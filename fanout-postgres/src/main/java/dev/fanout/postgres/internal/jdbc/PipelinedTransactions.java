@@ -71,7 +71,7 @@ public final class PipelinedTransactions {
         }
     }
 
-    /** Runs statements, and turns their failed preconditions into the exceptions of the SPI. */
+    /** Runs statements, and turns their failed preconditions into the store's exceptions. */
     public static <R> R translateFailures(Lease lease, SqlCall<R> pipeline) throws SQLException {
         try {
             return pipeline.call();

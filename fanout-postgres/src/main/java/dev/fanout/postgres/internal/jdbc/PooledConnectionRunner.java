@@ -2,7 +2,7 @@
 package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.FanoutException;
-import dev.fanout.internal.store.Appends;
+import dev.fanout.Work;
 import dev.fanout.jdbc.internal.OutsideTransactionConnectionSource;
 import dev.fanout.jdbc.internal.ThreadTransaction;
 import java.sql.Connection;
@@ -218,7 +218,7 @@ public final class PooledConnectionRunner {
      * Runs application work in a transaction and commits it. If the work throws, rolls back and rethrows the exception
      * unchanged, even an {@link SQLException}. Only failures to borrow or commit are translated.
      */
-    public <R> R applicationTransaction(String what, Appends.Work<Connection, R> work) throws Exception {
+    public <R> R applicationTransaction(String what, Work<Connection, R> work) throws Exception {
         recheckCopy();
         try {
             return this.<R, RuntimeException>sharedTransaction(
@@ -265,7 +265,7 @@ public final class PooledConnectionRunner {
         }
     }
 
-    private static <R> R wrapChecked(Appends.Work<Connection, R> work, Connection connection) {
+    private static <R> R wrapChecked(Work<Connection, R> work, Connection connection) {
         try {
             return work.in(connection);
         } catch (RuntimeException e) {

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * <p>A plain connection is no {@link ThreadTransaction}: another thread may commit it, as with coroutines. A wait for
  * its lock therefore only logs a warning.
  */
-public final class SelfDeadlockGuard implements ThreadTransaction.LockCheck {
+public final class SelfDeadlockGuard {
 
     private static final Logger LOG = LoggerFactory.getLogger(SelfDeadlockGuard.class);
 
@@ -63,7 +63,11 @@ public final class SelfDeadlockGuard implements ThreadTransaction.LockCheck {
         return ended;
     }
 
-    @Override
+    /**
+     * Throws if another transaction of this thread has locked one of the entities.
+     *
+     * @param tx the transaction that needs the locks, or null if it has not begun
+     */
     public void check(@Nullable Connection tx, List<EntityRef> entities) {
         for (ThreadTransaction other : ThreadTransaction.open()) {
             List<EntityRef> suspects = matching(other.appended(), entities);

@@ -4,10 +4,8 @@ package dev.fanout.postgres.internal.jdbc;
 import dev.fanout.Codec;
 import dev.fanout.Settings;
 import dev.fanout.internal.store.Declaration;
-import dev.fanout.internal.store.Extensions;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Limits;
-import dev.fanout.jdbc.internal.ThreadTransaction;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -29,7 +27,7 @@ public final class StoreContext {
     /** The network timeout. Two timeouts still fit into the shortest practical lease. */
     private static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(3);
 
-    private final Extensions extensions = new Extensions();
+    private final OverflowTransactions overflowTransactions;
     private final SchemaName schema;
     private final Statements statements;
     private final PooledConnectionRunner connectionRunner;
@@ -67,8 +65,7 @@ public final class StoreContext {
         this.heartbeat = new DedicatedConnection(direct, "heartbeat", HEARTBEAT_TIMEOUT);
         this.databaseGuard = new DatabaseGuard(statements, connectionRunner);
         this.selfDeadlockGuard = new SelfDeadlockGuard(statements, databaseGuard);
-        extensions.register(ThreadTransaction.LockCheck.class, selfDeadlockGuard);
-        extensions.register(ThreadTransaction.Independent.class, new OverflowTransactions(this, pool));
+        this.overflowTransactions = new OverflowTransactions(this, pool);
     }
 
     public SchemaName schema() {
@@ -265,7 +262,7 @@ public final class StoreContext {
         }
     }
 
-    public Extensions extensions() {
-        return extensions;
+    public OverflowTransactions overflowTransactions() {
+        return overflowTransactions;
     }
 }

@@ -4,7 +4,6 @@ package dev.fanout.postgres.internal.log;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.internal.store.Log;
-import dev.fanout.internal.store.LogHeads;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
@@ -24,7 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Reads batches from the log. Each read is one statement, because several could skip records removed between them. */
-public final class PostgresLog implements Log, LogHeads {
+public final class PostgresLog implements Log {
 
     private final StoreContext storeContext;
 

@@ -11,7 +11,6 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /** Reads a tenant's published events, one page per statement. */
 public final class PostgresTenantEventReader implements Tenants {
@@ -48,10 +47,5 @@ public final class PostgresTenantEventReader implements Tenants {
             events.add(mapper.record().event().in(rows.getInt(incarnation)));
         }
         return events;
-    }
-
-    @Override
-    public <E> Optional<E> extension(Class<E> type) {
-        return storeContext.extensions().find(type);
     }
 }

@@ -6,8 +6,8 @@ import dev.fanout.ParkedEntity;
 import dev.fanout.internal.store.Blocks;
 import dev.fanout.internal.store.BoundedUnparking;
 import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Parked.Action;
-import dev.fanout.internal.store.ParkedSelections;
 import dev.fanout.postgres.internal.cursor.EnqueueStatementCollector;
 import dev.fanout.postgres.internal.cursor.PostgresParked;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
@@ -69,7 +69,7 @@ public record PostgresFilterBlockedEntities(StoreContext storeContext) implement
     @Override
     public long unpark(String queue, String tenant, String id, Optional<EntityRef> entity, Action action) {
         long discards = action == Action.DISCARD ? Long.MAX_VALUE : 0;
-        return unparkUntil(queue, tenant, id, entity, ParkedSelections.UNBOUNDED, discards);
+        return unparkUntil(queue, tenant, id, entity, Parked.UNBOUNDED, discards);
     }
 
     @Override
@@ -80,7 +80,7 @@ public record PostgresFilterBlockedEntities(StoreContext storeContext) implement
 
     @Override
     public void unparkOnSchedule(String queue, String id, EntityRef entity) {
-        unpark(queue, entity.tenant(), id, new Unparking(Optional.of(entity), ParkedSelections.UNBOUNDED, 0, true));
+        unpark(queue, entity.tenant(), id, new Unparking(Optional.of(entity), Parked.UNBOUNDED, 0, true));
     }
 
     private record Unparking(Optional<EntityRef> entity, Instant until, long discards, boolean scheduled) {}

@@ -2,8 +2,8 @@
 package dev.fanout.postgres.internal.queue;
 
 import dev.fanout.Queue.InstanceStatus;
+import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.InstanceControls;
-import dev.fanout.internal.store.SelectiveClaims;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
@@ -66,7 +66,7 @@ public record PostgresInstanceControls(StoreContext storeContext) implements Ins
                         .set("tenant", tenant)
                         .set("id", id)
                         .set("selection", selection)
-                        .set("deferred", SelectiveClaims.DEFERRED)
+                        .set("deferred", Claims.DEFERRED)
                         .set("limit", limit);
                 return call.results()
                         .skip(1)

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.queue;
 
+import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.Claims.InstanceQueue;
 import dev.fanout.internal.store.ItemRetries;
-import dev.fanout.internal.store.SelectiveClaims;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.Parameters;
@@ -83,7 +83,7 @@ public record PostgresItemRetries(StoreContext storeContext) implements ItemRetr
                 Parameters.of(statement)
                         .add(fails)
                         .add(instances.stream().mapToLong(no -> no).toArray())
-                        .add(SelectiveClaims.DEFERRED);
+                        .add(Claims.DEFERRED);
                 return statement.execute();
             }
         });
@@ -93,10 +93,7 @@ public record PostgresItemRetries(StoreContext storeContext) implements ItemRetr
     public List<Failing> failing(String queue) {
         return storeContext.connectionRunner().autocommit("finding failing instances", connection -> {
             try (PreparedStatement statement = prepare(connection, "queue/read-failing-instances")) {
-                Parameters.of(statement)
-                        .add(SelectiveClaims.DEFERRED)
-                        .add(queue)
-                        .add(MAX_FAILING);
+                Parameters.of(statement).add(Claims.DEFERRED).add(queue).add(MAX_FAILING);
                 return MultiResults.of(statement)
                         .skip(1)
                         .all(row -> new Failing(

@@ -8,7 +8,6 @@ import dev.fanout.Rebuild.Form;
 import dev.fanout.Rebuild.State;
 import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.Cursors.Cursor;
-import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.Lease;
@@ -36,7 +35,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Reads the event history, one page per statement, and stores the progress of rebuilds. */
-public final class PostgresHistoryAndRebuilds extends PostgresHistoryPolicies implements History {
+public final class PostgresHistoryAndRebuilds extends PostgresHistoryPolicies {
 
     private final StoreContext storeContext;
     private final PooledConnectionRunner connectionRunner;

@@ -2,7 +2,7 @@
 -- statement.
 -- The pool may default to read-only, or to an isolation level at which a statement would not see rows committed during
 -- a lock wait.
--- The commit is asynchronous: WAL order keeps the database consistent, and ForgottenException reports cached state that
+-- The commit is asynchronous: WAL order keeps the database consistent, and StaleStateException reports cached state that
 -- outlived a lost commit.
 -- The idle timeout MUST stay below the lease, so that a stalled owner cannot lock the lease row beyond its lease. At
 -- half a lease, the lock is gone when the lease expires, and a brief pause of a handler does not end the session.

@@ -4,14 +4,12 @@ package dev.fanout.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.Entity;
 import dev.fanout.EntityRef;
 import dev.fanout.VersionConflictException;
 import dev.fanout.internal.store.Appends.Result;
 import dev.fanout.internal.store.Appends.Route;
-import dev.fanout.internal.store.OrderedBatches;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;
@@ -232,7 +230,6 @@ abstract class AppendContract<T> extends StoreFixture<T> {
 
     @Test
     void a_batch_is_published_in_list_order() throws Exception {
-        assumeTrue(store.extension(OrderedBatches.class).isPresent());
         Route route = route(audit());
         appended(AppendBuilder.to("b").key("old").event());
         List<Result> results = appended(
@@ -253,7 +250,6 @@ abstract class AppendContract<T> extends StoreFixture<T> {
 
     @Test
     void an_unsorted_batch_reports_the_first_conflict_in_lock_order() throws Exception {
-        assumeTrue(store.extension(OrderedBatches.class).isPresent());
         VersionConflictException conflict = conflict(
                 AppendBuilder.to("c").expecting(1).event(),
                 AppendBuilder.to("a").event(route(audit())),
@@ -266,7 +262,6 @@ abstract class AppendContract<T> extends StoreFixture<T> {
 
     @Test
     void opposite_batches_do_not_deadlock() throws Exception {
-        assumeTrue(store.extension(OrderedBatches.class).isPresent());
         List<Future<List<Result>>> batches = new ArrayList<>();
         T holder = harness.begin();
         append(holder, AppendBuilder.to("b").event());

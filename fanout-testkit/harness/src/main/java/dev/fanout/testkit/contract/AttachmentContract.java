@@ -19,7 +19,7 @@ import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases.Held;
 import dev.fanout.internal.store.Leases.Incarnation;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -76,8 +76,8 @@ abstract class AttachmentContract<T> extends AttachmentFixture<T> {
         assertThat(attachments.detach("search")).isTrue();
         assertThat(attachments.detach("search")).isFalse();
 
-        Store<T> other = harness.connect();
-        assertThat(other.open(declaration(Settings.defaults())).attachment("search"))
+        Storage<T> other = harness.connect();
+        assertThat(other.lifecycle().open(declaration(Settings.defaults())).attachment("search"))
                 .isEmpty();
         assertThat(stored("search").state()).isEqualTo(State.DETACHED);
         assertThat(store.leases().survey().layout().attachment("search")).isEmpty();

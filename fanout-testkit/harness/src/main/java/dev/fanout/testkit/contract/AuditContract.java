@@ -3,7 +3,6 @@ package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.AuditedStore;
 import dev.fanout.Audits;
@@ -47,9 +46,8 @@ abstract class AuditContract<T> extends AttachmentFixture<T> {
     private AuditRecords audits;
 
     @BeforeEach
-    void requireSupport() {
-        assumeTrue(store.extension(AuditRecords.class).isPresent(), "the store does not implement AuditRecords");
-        audits = store.extension(AuditRecords.class).orElseThrow();
+    void setUp() {
+        audits = store.audits();
     }
 
     @Test

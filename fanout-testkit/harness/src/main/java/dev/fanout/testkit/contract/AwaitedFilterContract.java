@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
 import dev.fanout.internal.store.AttemptLimit;
+import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.Claims.Holding;
 import dev.fanout.internal.store.Cursors.Blocked;
@@ -18,11 +19,9 @@ import dev.fanout.internal.store.EventAttempts;
 import dev.fanout.internal.store.EventAttempts.Count;
 import dev.fanout.internal.store.FilterHistories;
 import dev.fanout.internal.store.FilterHistories.Rejections;
-import dev.fanout.internal.store.ItemRetries;
 import dev.fanout.internal.store.ItemRetries.Stalled;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Parked.Request;
-import dev.fanout.internal.store.SelectiveClaims;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -55,7 +54,7 @@ abstract class AwaitedFilterContract<T> extends QueueFixture<T> {
 
     @Test
     void a_rejection_uses_no_attempt_and_starts_no_fallback() {
-        EventAttempts attempts = store.extension(EventAttempts.class).orElseThrow();
+        EventAttempts attempts = store.eventAttempts();
         LogRecord record = read(assets(0)).get(0);
         park(record, "old");
 
@@ -112,7 +111,7 @@ abstract class AwaitedFilterContract<T> extends QueueFixture<T> {
     void a_rejected_item_that_is_requeued_is_not_stalled_until_it_fails() {
         long instance = registerAndEnqueue(OLD, read(assets(0)).subList(0, 1));
         Holding dead = new Holding(false, Duration.ZERO, true, 0, "dead");
-        Holding deferred = new Holding(false, Duration.ZERO, false, 0, SelectiveClaims.DEFERRED);
+        Holding deferred = new Holding(false, Duration.ZERO, false, 0, Claims.DEFERRED);
         List<Claim> item = claim(instance, 1);
         claims.hold(item, new Holding(true, MINUTE, false, 0, null));
         histories().rejectItem(item.get(0), "old");
@@ -134,7 +133,7 @@ abstract class AwaitedFilterContract<T> extends QueueFixture<T> {
     }
 
     private List<Stalled> stalled() {
-        return store.extension(ItemRetries.class).orElseThrow().stalled(1, Duration.ZERO, Duration.ZERO);
+        return store.itemRetries().stalled(1, Duration.ZERO, Duration.ZERO);
     }
 
     private void park(LogRecord record, @Nullable String rejectedBy) {
@@ -157,6 +156,6 @@ abstract class AwaitedFilterContract<T> extends QueueFixture<T> {
     }
 
     private FilterHistories histories() {
-        return store.extension(FilterHistories.class).orElseThrow();
+        return store.filterHistories();
     }
 }

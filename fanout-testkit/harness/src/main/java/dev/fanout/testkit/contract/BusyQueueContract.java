@@ -9,7 +9,7 @@ import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.Claims.Holding;
 import dev.fanout.internal.store.Claims.InstanceQueue;
 import dev.fanout.internal.store.Queues.Registration;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +27,7 @@ abstract class BusyQueueContract<T> extends QueueFixture<T> {
     /** Each acknowledgement still sees the other's item. */
     @Test
     void the_next_event_of_an_entity_comes_when_two_before_it_are_done_at_once() throws Exception {
-        Store<T> other = anotherNode();
+        Storage<T> other = anotherNode();
         for (int round = 0; round < 50; round++) {
             long instanceNo = registerAndEnqueue(InstanceSpec.of("busy" + round).inFlight(4));
             List<Claim> some = claim(instanceNo, 4);

@@ -2,7 +2,6 @@
 package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.InstanceSpec;
 import dev.fanout.InstanceSpec.Policy;
@@ -14,11 +13,10 @@ import dev.fanout.internal.store.Claims.Holding;
 import dev.fanout.internal.store.Claims.InstanceQueue;
 import dev.fanout.internal.store.EventDiscards;
 import dev.fanout.internal.store.LogRecord;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +41,8 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
             List<Claim> one = claim(instanceNo, 10);
             assertThat(one).hasSize(1);
             assertThat(claim(instanceNo, 10)).isEmpty();
-            assertThat(claims.claimPlain(List.of(instanceNo), 10, MINUTE)).isEmpty();
+            assertThat(claims.claimInBulk(List.of(instanceNo), 10, MINUTE).claims())
+                    .isEmpty();
             assertThat(claims.acknowledge(one)).isEmpty();
             seen.addAll(names(one));
         }
@@ -60,16 +59,10 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
         List<Claim> claimed = claim(instanceNo, 1);
 
         // a store that keeps the default generation predates both promises
-        assumeTrue(tracksRestores());
         assertThat(claims.generation()).isGreaterThan(before);
         assertThat(claims.events(claimed))
                 .extracting(record -> record.event().incarnation())
                 .containsExactly(store.leases().survey().incarnation().no());
-    }
-
-    private boolean tracksRestores() {
-        return Arrays.stream(claims.getClass().getMethods())
-                .anyMatch(method -> method.getName().equals("generation") && !method.isDefault());
     }
 
     @Test
@@ -80,7 +73,8 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
         // the first claim makes an instance queue eligible for bulk claims
         List.of(first, actor, last).forEach(instanceNo -> claims.acknowledge(claim(instanceNo, 1)));
 
-        List<Claim> claimed = claims.claimPlain(List.of(first, actor, last), 12, MINUTE);
+        List<Claim> claimed =
+                claims.claimInBulk(List.of(first, actor, last), 12, MINUTE).claims();
         assertThat(claimed.stream().map(Claim::line))
                 .containsExactly(first, first, first, first, first, first, first, first, actor, last, last, last);
         assertThat(names(first(claimed, 8))).containsExactly("b1", "c1", "a2", "b2", "c2", "a3", "b3", "c3");
@@ -108,7 +102,7 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
         both.addAll(claim(instanceNo, 10));
         assertThat(claims.acknowledge(both)).isEmpty();
 
-        assertThat(claims.claimPlain(List.of(instanceNo), 10, MINUTE)).isEmpty();
+        assertThat(claims.claimInBulk(List.of(instanceNo), 10, MINUTE).claims()).isEmpty();
         assertThat(names(claim(instanceNo, 10))).containsExactly("a2", "b2", "a3", "b3");
     }
 
@@ -195,8 +189,7 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
 
     @Test
     void an_instance_holds_a_waiting_or_dead_event_but_not_an_acknowledged_one() {
-        assumeTrue(store.extension(EventDiscards.class).isPresent());
-        EventDiscards discards = store.extension(EventDiscards.class).orElseThrow();
+        EventDiscards discards = store.eventDiscards();
         long instanceNo = registerAndEnqueue(InstanceSpec.of("actor"));
         claims.hold(claim(instanceNo, 1), FAILED);
         claims.hold(claim(instanceNo, 1), FAILED);
@@ -293,7 +286,7 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
         long instanceNo = registerAndEnqueue(InstanceSpec.of("actor"));
         store.queues().remove(QUEUE, TENANT, "actor");
         assertThat(claim(instanceNo, 1)).isEmpty();
-        assertThat(claims.claimPlain(List.of(instanceNo), 1, MINUTE)).isEmpty();
+        assertThat(claims.claimInBulk(List.of(instanceNo), 1, MINUTE).claims()).isEmpty();
         assertThat(claims.lines(QUEUE, 0, 10)).isEmpty();
     }
 
@@ -304,7 +297,7 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
                 .toList();
         List<Future<List<Claim>>> consumers = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
-            Store<T> node = anotherNode();
+            Storage<T> node = anotherNode();
             consumers.add(inBackground(() -> drain(node.claims(), instanceNos)));
         }
         List<Claim> all = new ArrayList<>();
@@ -343,7 +336,8 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
     private List<Claim> drain(Claims own, List<Long> instanceNos) {
         List<Claim> done = new ArrayList<>();
         while (!own.lines(QUEUE, 0, 10).isEmpty()) {
-            List<Claim> some = new ArrayList<>(own.claimPlain(instanceNos, 3, MINUTE));
+            List<Claim> some =
+                    new ArrayList<>(own.claimInBulk(instanceNos, 3, MINUTE).claims());
             some.addAll(own.claim(instanceNos, 3, MINUTE, ATTEMPTS));
             assertThat(own.acknowledge(some)).isEmpty();
             done.addAll(some);

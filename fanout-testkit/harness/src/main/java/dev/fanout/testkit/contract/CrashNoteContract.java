@@ -3,7 +3,6 @@ package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.internal.store.CrashNotes;
 import dev.fanout.internal.store.CrashNotes.Crashes;
@@ -21,8 +20,7 @@ abstract class CrashNoteContract<T> extends StoreFixture<T> {
 
     @BeforeEach
     void openNote() {
-        assumeTrue(store.extension(CrashNotes.class).isPresent());
-        notes = store.extension(CrashNotes.class).orElseThrow();
+        notes = store.crashNotes();
         lease = take("child/table/0");
         notes.openNote(lease, "a");
     }

@@ -218,7 +218,7 @@ abstract class DeclarationChangeContract<T> extends AttachmentFixture<T> {
             Declaration declaration = new Declaration(
                     List.of(ASSETS.entities("type" + i)), List.of(child), new TextCodec(), Settings.defaults());
             var other = harness.connect();
-            starts.add(inBackground(() -> other.open(declaration)));
+            starts.add(inBackground(() -> other.lifecycle().open(declaration)));
         }
         for (Future<Layout> start : starts) {
             await(start);
@@ -239,11 +239,13 @@ abstract class DeclarationChangeContract<T> extends AttachmentFixture<T> {
 
     private Layout openStream(StreamSpec stream) throws Exception {
         return harness.connect()
+                .lifecycle()
                 .open(new Declaration(List.of(stream), List.of(), new TextCodec(), Settings.defaults()));
     }
 
     private Layout openChildren(Declaration.Child... children) throws Exception {
         return harness.connect()
+                .lifecycle()
                 .open(new Declaration(List.of(ASSETS, AUDIT), List.of(children), new TextCodec(), Settings.defaults()));
     }
 

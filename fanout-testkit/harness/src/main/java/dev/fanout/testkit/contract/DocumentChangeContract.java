@@ -2,12 +2,10 @@
 package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.internal.store.PendingChanges;
 import dev.fanout.testkit.internal.DocumentChangeRows;
 import java.time.Duration;
-import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -18,13 +16,9 @@ abstract class DocumentChangeContract<T> extends StoreFixture<T> {
     private DocumentChangeRows rows;
 
     @BeforeEach
-    void requireSupport() {
-        Optional<DocumentChangeRows> found = harness instanceof DocumentChangeRows own
-                ? Optional.of(own)
-                : store.extension(DocumentChangeRows.class);
-        assumeTrue(found.isPresent(), "neither the harness nor the store can write changes of documents");
-        rows = found.orElseThrow();
-        changes = store.extension(PendingChanges.class).orElseThrow();
+    void setUp() {
+        changes = store.pendingChanges();
+        rows = harness instanceof DocumentChangeRows own ? own : (DocumentChangeRows) changes;
     }
 
     @Test

@@ -3,7 +3,6 @@ package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import dev.fanout.Entity;
 import dev.fanout.EntityRef;
@@ -23,12 +22,12 @@ import dev.fanout.internal.store.Cursors.Cursor;
 import dev.fanout.internal.store.Cursors.ParkedRecord;
 import dev.fanout.internal.store.Cursors.Parking;
 import dev.fanout.internal.store.Declaration;
-import dev.fanout.internal.store.ErasureEvidence;
-import dev.fanout.internal.store.ErasureEvidence.ErasedTypes;
-import dev.fanout.internal.store.ErasureEvidence.OfChild;
-import dev.fanout.internal.store.ErasureEvidence.OfQueue;
 import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.Erasures.Batch;
+import dev.fanout.internal.store.Erasures.ErasedTypes;
+import dev.fanout.internal.store.Erasures.OfChild;
+import dev.fanout.internal.store.Erasures.OfQueue;
+import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.Lag.Failed;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.LogRecord;
@@ -55,12 +54,8 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
     private Erasures erasures;
 
     @BeforeEach
-    void requireSupport() {
-        try {
-            erasures = store.erasures();
-        } catch (UnsupportedOperationException older) {
-            erasures = abort("the store does not implement erasure");
-        }
+    void setUp() {
+        erasures = store.erasures();
     }
 
     @Test
@@ -141,8 +136,7 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
 
     @Test
     void the_evidence_names_the_children_and_instances_that_received_an_erased_entity() {
-        ErasureEvidence evidence =
-                store.extension(ErasureEvidence.class).orElseGet(() -> abort("the store keeps no evidence"));
+        Erasures evidence = store.erasures();
         LogRecord ofA = read(assets(0)).get(0);
         long a = ofA.entityNo();
         long b = read(assets(0)).get(1).entityNo();
@@ -172,8 +166,7 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
 
     @Test
     void the_evidence_covers_the_filter_of_an_earlier_attachment_also_after_a_rename() {
-        ErasureEvidence evidence =
-                store.extension(ErasureEvidence.class).orElseGet(() -> abort("the store keeps no evidence"));
+        Erasures evidence = store.erasures();
         long a = read(assets(0)).get(0).entityNo();
         String kind = child("search").kind();
         String filter = "\"narrow\"";
@@ -202,8 +195,7 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
     /** Its worker runs until the node notices, and would pass every tombstone that has no evidence. */
     @Test
     void an_attachment_that_has_ended_still_gets_evidence() {
-        ErasureEvidence evidence =
-                store.extension(ErasureEvidence.class).orElseGet(() -> abort("the store keeps no evidence"));
+        Erasures evidence = store.erasures();
         long a = read(assets(0)).get(0).entityNo();
         Attachment ended = child("search");
         erasures.erase(List.of(A));
@@ -245,7 +237,9 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
                         items(instanceNo, List.of(read(assets(0)).get(3))),
                         List.of()),
                 Map.of()));
-        store.lag().failed(List.of(new Failed(child("search").no(), 0, "mail")));
+        store.failureFacts()
+                .failed(List.of(new FailureFacts.Failure(
+                        new Failed(child("search").no(), 0, "mail"), FailureFacts.Kind.OTHER, null)));
 
         assertThat(erasures.clearCauses(GRACE, 10)).isEqualTo(3);
 
@@ -271,7 +265,9 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
     void the_last_failures_of_children_are_kept_again_after_the_grace_period() {
         erasures.erase(List.of(A));
         erasures.clearCauses(Duration.ZERO, 10);
-        store.lag().failed(List.of(new Failed(child("search").no(), 0, "down")));
+        store.failureFacts()
+                .failed(List.of(new FailureFacts.Failure(
+                        new Failed(child("search").no(), 0, "down"), FailureFacts.Kind.OTHER, null)));
 
         erasures.clearCauses(Duration.ZERO, 10);
 

@@ -2,7 +2,6 @@
 package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.EntityRef;
 import dev.fanout.internal.store.EventDiscards;
@@ -25,8 +24,7 @@ abstract class EventDiscardContract<T> extends StoreFixture<T> {
 
     @BeforeEach
     void request() throws Exception {
-        assumeTrue(store.extension(EventDiscards.class).isPresent());
-        discards = store.extension(EventDiscards.class).orElseThrow();
+        discards = store.eventDiscards();
         child = child("table");
         lease = take("child/table/1");
         appended(AppendBuilder.to(ENTITY).event(route(assets(1))));

@@ -17,7 +17,7 @@ import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Outbox.Placed;
 import dev.fanout.internal.store.StaleStateException;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -121,7 +121,7 @@ abstract class ForwardContract<T> extends StoreFixture<T> {
 
     @Test
     void forwarding_wakes_only_a_sleeping_relay() throws Exception {
-        Store<T> other = anotherNode();
+        Storage<T> other = anotherNode();
         RecordingListener listener = new RecordingListener();
         other.notifications().listen(listener);
         listener.until("connected");

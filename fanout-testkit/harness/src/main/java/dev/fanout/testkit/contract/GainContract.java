@@ -2,7 +2,6 @@
 package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.Filter;
 import dev.fanout.Settings;
@@ -31,8 +30,7 @@ abstract class GainContract<T> extends RebuildFixture<T> {
 
     @BeforeEach
     void requireExtension() {
-        assumeTrue(store.extension(Gains.class).isPresent());
-        gains = store.extension(Gains.class).orElseThrow();
+        gains = store.gains();
     }
 
     @Test
@@ -154,6 +152,6 @@ abstract class GainContract<T> extends RebuildFixture<T> {
     }
 
     private void declare(List<StreamSpec> streams, List<Declaration.Child> children) throws Exception {
-        harness.connect().open(new Declaration(streams, children, new TextCodec(), Settings.defaults()));
+        harness.connect().lifecycle().open(new Declaration(streams, children, new TextCodec(), Settings.defaults()));
     }
 }

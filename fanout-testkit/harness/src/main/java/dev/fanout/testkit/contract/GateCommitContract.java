@@ -3,7 +3,6 @@ package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.internal.store.Cursors.Checkpoint;
 import dev.fanout.internal.store.Cursors.Counts;
@@ -33,7 +32,6 @@ abstract class GateCommitContract<T> extends StoreFixture<T> {
 
     @BeforeEach
     void publishEvent() throws Exception {
-        assumeTrue(store.extension(GateCommits.class).isPresent());
         appended(AppendBuilder.to("1").event(route(assets(0))));
         publish(new PollBuilder(takeLane()));
         record = read(assets(0)).get(0);

@@ -2,7 +2,6 @@
 package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.Event;
 import dev.fanout.Rebuild.Form;
@@ -205,8 +204,7 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
 
     @Test
     void unrouted_events_are_accepted_for_the_reported_entity_type_until_a_child_is_attached() {
-        assumeTrue(store.extension(AcceptedLosses.class).isPresent(), "the store does not implement AcceptedLosses");
-        AcceptedLosses losses = store.extension(AcceptedLosses.class).orElseThrow();
+        AcceptedLosses losses = store.acceptedLosses();
         int stream = assets(0).stream();
         ProblemKind kind = ProblemKind.EVENTS_NOT_ROUTED;
         losses.accept(kind, "assets");
@@ -223,9 +221,8 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
     }
 
     private void accept(ProblemKind kind) {
-        Optional<AcceptedLosses> losses = store.extension(AcceptedLosses.class);
-        assumeTrue(losses.isPresent(), "the store does not implement AcceptedLosses");
-        losses.orElseThrow().accept(kind, "search");
+        AcceptedLosses losses = store.acceptedLosses();
+        losses.accept(kind, "search");
     }
 
     private boolean showsNeedForRebuild() {

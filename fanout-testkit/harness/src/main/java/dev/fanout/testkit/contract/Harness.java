@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.contract;
 
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.util.Optional;
 
 /**
@@ -17,7 +17,7 @@ public interface Harness<T> {
      * @return the store
      * @throws Exception on any failure, which fails the test
      */
-    Store<T> connect() throws Exception;
+    Storage<T> connect() throws Exception;
 
     /**
      * Begins an application transaction at READ COMMITTED. Several may be open at once.

@@ -3,7 +3,6 @@ package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import dev.fanout.HistoryPolicy;
 import dev.fanout.Rebuild.Form;
@@ -12,12 +11,12 @@ import dev.fanout.internal.store.Cursors.Counts;
 import dev.fanout.internal.store.Cursors.Cursor;
 import dev.fanout.internal.store.Cursors.Parking;
 import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.History.Batch;
+import dev.fanout.internal.store.History.Gap;
 import dev.fanout.internal.store.History.Order;
-import dev.fanout.internal.store.HistoryPolicies;
-import dev.fanout.internal.store.HistoryPolicies.Batch;
-import dev.fanout.internal.store.HistoryPolicies.Gap;
-import dev.fanout.internal.store.HistoryPolicies.Routes;
-import dev.fanout.internal.store.HistoryPolicies.Rule;
+import dev.fanout.internal.store.History.Routes;
+import dev.fanout.internal.store.History.Rule;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.LogRecord;
 import java.time.Duration;
@@ -29,10 +28,10 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@code HistoryPolicies}. The log contains versions 1 to 3 of the entities a, b and c. */
+/** Tests {@code History}. The log contains versions 1 to 3 of the entities a, b and c. */
 abstract class HistoryPolicyContract<T> extends QueueFixture<T> {
 
-    private HistoryPolicies policies;
+    private History policies;
     private Lease retention;
     private List<LogRecord> records;
     private int stream;
@@ -40,8 +39,8 @@ abstract class HistoryPolicyContract<T> extends QueueFixture<T> {
     private Rule latest;
 
     @BeforeEach
-    void requireSupport() {
-        policies = HistoryPolicies.of(store).orElseGet(() -> abort("the store has no history policies"));
+    void setUp() {
+        policies = store.history();
         retention = take("retention");
         records = read(assets(0));
         stream = assets(0).stream();

@@ -2,20 +2,19 @@
 package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.InstanceSpec;
 import dev.fanout.Settings;
+import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.Claims.Contents;
 import dev.fanout.internal.store.Claims.Holding;
-import dev.fanout.internal.store.InstanceProbes;
-import dev.fanout.internal.store.InstanceProbes.Contents;
-import dev.fanout.internal.store.SharedPolls;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@code SharedPolls} and {@code InstanceProbes}. */
+/** Tests {@code Leases} and {@code Claims}. */
 abstract class IdleContract<T> extends QueueFixture<T> {
 
     private static final Duration HOUR = Duration.ofHours(1);
@@ -24,10 +23,9 @@ abstract class IdleContract<T> extends QueueFixture<T> {
 
     @Test
     void a_survey_postpones_only_the_shared_polls_that_found_no_work() throws Exception {
-        assumeTrue(store.extension(SharedPolls.class).isPresent(), "the store does not implement SharedPolls");
-        Store<T> node = harness.connect();
-        node.open(declaration(Settings.defaults().pollInterval(HOUR)));
-        SharedPolls polls = node.extension(SharedPolls.class).orElseThrow();
+        Storage<T> node = harness.connect();
+        node.lifecycle().open(declaration(Settings.defaults().pollInterval(HOUR)));
+        Leases polls = node.leases();
         appended(AppendBuilder.to("d").event(route(assets(0))));
         assertThat(polls.share(PollBuilder.LANE)).isZero();
         assertThat(polls.share(PollBuilder.LANE + 1)).isZero();
@@ -47,7 +45,7 @@ abstract class IdleContract<T> extends QueueFixture<T> {
         claims.acknowledge(claim(instance, 1));
         assertThat(contents("new")).isEqualTo(NOTHING);
 
-        claims.claimPlain(List.of(withOneItem("expired")), 1, AT_ONCE);
+        claims.claimInBulk(List.of(withOneItem("expired")), 1, AT_ONCE).claims();
         assertThat(contents("expired")).isEqualTo(CLAIMABLE);
         claims.hold(claim(withOneItem("extended"), 1), new Holding(true, Duration.ZERO, false, 0, null));
         assertThat(contents("extended")).isEqualTo(CLAIMABLE);
@@ -69,10 +67,8 @@ abstract class IdleContract<T> extends QueueFixture<T> {
     }
 
     private Contents contents(String id) {
-        assumeTrue(store.extension(InstanceProbes.class).isPresent(), "the store does not implement InstanceProbes");
-        return store.extension(InstanceProbes.class)
-                .orElseThrow()
-                .contents(List.of(new InstanceProbes.Target(QUEUE, TENANT, id)))
+        return store.claims()
+                .contents(List.of(new Claims.Target(QUEUE, TENANT, id)))
                 .get(0);
     }
 }

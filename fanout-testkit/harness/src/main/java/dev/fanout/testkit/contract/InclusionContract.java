@@ -3,7 +3,6 @@ package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.DeletionRefusedException;
 import dev.fanout.Settings;
@@ -32,8 +31,7 @@ abstract class InclusionContract<T> extends RebuildFixture<T> {
 
     @BeforeEach
     void requireExtension() {
-        assumeTrue(store.extension(Inclusions.class).isPresent());
-        inclusions = store.extension(Inclusions.class).orElseThrow();
+        inclusions = store.inclusions();
     }
 
     @Test
@@ -53,7 +51,7 @@ abstract class InclusionContract<T> extends RebuildFixture<T> {
         assertThat(read(both))
                 .extracting(record -> record.event().entity().id())
                 .containsExactly("b", "c", "d");
-        OrderedHistory ordered = store.extension(OrderedHistory.class).orElseThrow();
+        OrderedHistory ordered = store.orderedHistory();
         assertThat(Arrays.stream(ordered.keys(both.stream(), 0, ALL, 10).entities()))
                 .hasSize(4)
                 .allMatch(entity -> entity > 0);
@@ -121,7 +119,7 @@ abstract class InclusionContract<T> extends RebuildFixture<T> {
     private StreamPartition declare(StreamSpec stream) throws Exception {
         Declaration declaration = new Declaration(List.of(stream), List.of(), new TextCodec(), Settings.defaults());
         return new StreamPartition(
-                harness.connect().open(declaration).stream(stream.name())
+                harness.connect().lifecycle().open(declaration).stream(stream.name())
                         .orElseThrow()
                         .no(),
                 0);

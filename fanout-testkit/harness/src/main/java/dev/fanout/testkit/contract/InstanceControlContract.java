@@ -2,26 +2,24 @@
 package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.InstanceSpec;
 import dev.fanout.Queue.InstanceStatus;
+import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.Claims.ClaimKind;
+import dev.fanout.internal.store.Claims.Contents;
 import dev.fanout.internal.store.Claims.Holding;
 import dev.fanout.internal.store.Claims.InstanceQueue;
+import dev.fanout.internal.store.Claims.Target;
 import dev.fanout.internal.store.InstanceControls;
 import dev.fanout.internal.store.InstanceControls.Selection;
-import dev.fanout.internal.store.InstanceProbes;
-import dev.fanout.internal.store.InstanceProbes.Contents;
-import dev.fanout.internal.store.InstanceProbes.Target;
 import dev.fanout.internal.store.ItemRetries;
-import dev.fanout.internal.store.SelectiveClaims;
-import dev.fanout.internal.store.SelectiveClaims.ClaimKind;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@code InstanceControls}, and what {@code InstanceProbes} says about several instances. */
+/** Tests {@code InstanceControls}, and what {@code Claims} says about several instances. */
 abstract class InstanceControlContract<T> extends QueueFixture<T> {
 
     private static final Duration HOUR = Duration.ofHours(1);
@@ -29,7 +27,7 @@ abstract class InstanceControlContract<T> extends QueueFixture<T> {
 
     @Test
     void no_claim_search_or_probe_finds_a_paused_instance_until_it_is_resumed() {
-        InstanceControls controls = extension(InstanceControls.class);
+        InstanceControls controls = store.instanceControls();
         long instance = withItems("a", 2);
 
         assertThat(controls.pause(instance, true)).isTrue();
@@ -38,20 +36,20 @@ abstract class InstanceControlContract<T> extends QueueFixture<T> {
 
         assertThat(controls.paused(List.of(instance, instance + 1))).containsExactly(instance);
         assertThat(ids(Selection.PAUSED)).containsExactly("a");
-        assertThat(claims.claimPlain(List.of(instance), 1, HOUR)).isEmpty();
+        assertThat(claims.claimInBulk(List.of(instance), 1, HOUR).claims()).isEmpty();
         assertThat(claims.claim(List.of(instance), 1, HOUR, 5)).isEmpty();
         assertThat(claims.lines(QUEUE, 0, 10)).isEmpty();
-        assertThat(extension(InstanceProbes.class).contents(List.of(ALL, new Target(QUEUE, TENANT, "a"))))
+        assertThat(store.claims().contents(List.of(ALL, new Target(QUEUE, TENANT, "a"))))
                 .noneMatch(Contents::claimable);
         assertThat(claims.statistics(100, 100).get(0).longestUnclaimed()).isNull();
 
         assertThat(controls.pause(instance, false)).isTrue();
-        assertThat(claims.claimPlain(List.of(instance), 1, HOUR)).hasSize(1);
+        assertThat(claims.claimInBulk(List.of(instance), 1, HOUR).claims()).hasSize(1);
     }
 
     @Test
     void a_status_has_the_last_failure_and_a_retry_makes_the_item_due_and_urgent() {
-        InstanceControls controls = extension(InstanceControls.class);
+        InstanceControls controls = store.instanceControls();
         long failing = withItems("failing", 1);
         claims.hold(claim(failing, 1), new Holding(false, HOUR, false, 0, "refused"));
         claims.hold(claim(withItems("deferred", 1), 1), new Holding(false, HOUR, false, 0, null));
@@ -70,7 +68,7 @@ abstract class InstanceControlContract<T> extends QueueFixture<T> {
         assertThat(status.nextRetryAt()).isAfter(status.failedAt());
 
         assertThat(controls.retryNow(failing)).isEqualTo(1);
-        SelectiveClaims selective = extension(SelectiveClaims.class);
+        Claims selective = store.claims();
         assertThat(selective
                         .claim(List.of(failing), 0, HOUR, 5, ClaimKind.FIRST, null)
                         .requeued())
@@ -88,7 +86,7 @@ abstract class InstanceControlContract<T> extends QueueFixture<T> {
 
     @Test
     void a_probe_finds_a_manual_retry_or_requeue_until_its_item_is_claimed() {
-        ItemRetries retries = extension(ItemRetries.class);
+        ItemRetries retries = store.itemRetries();
         long retried = withItems("retried", 1);
         long requeued = withItems("requeued", 2);
         long due = withItems("due", 1);
@@ -99,7 +97,7 @@ abstract class InstanceControlContract<T> extends QueueFixture<T> {
         List<Long> all = List.of(retried, requeued, due, withItems("healthy", 1));
         assertThat(retries.withManualRetries(all)).isEmpty();
 
-        extension(InstanceControls.class).retryNow(retried);
+        store.instanceControls().retryNow(retried);
         claims.requeue(requeued, Optional.empty());
         assertThat(retries.withManualRetries(all)).containsExactlyInAnyOrder(retried, requeued);
         assertThat(retries.withManualRetries(List.of(retried, due))).containsExactly(retried);
@@ -127,7 +125,7 @@ abstract class InstanceControlContract<T> extends QueueFixture<T> {
         withItems("b", 0);
         store.attachments().pause(QUEUE, true);
 
-        assertThat(extension(InstanceProbes.class)
+        assertThat(store.claims()
                         .contents(List.of(ALL, new Target(QUEUE, TENANT, "b"), new Target("unknown", null, null))))
                 .containsExactly(
                         new Contents(true, false, true, 2),
@@ -140,7 +138,7 @@ abstract class InstanceControlContract<T> extends QueueFixture<T> {
         withItems("a", 0);
         withItems("b", 0);
 
-        assertThat(extension(InstanceProbes.class).latestChanges(List.of("unknown", QUEUE)))
+        assertThat(store.claims().latestChanges(List.of("unknown", QUEUE)))
                 .containsExactly(0L, store.queues().changes(QUEUE, 0, 10).get(1).change());
     }
 
@@ -149,8 +147,7 @@ abstract class InstanceControlContract<T> extends QueueFixture<T> {
         long drained = withItems("one", 1);
         List<Long> both = List.of(drained, withItems("two", 2));
 
-        assertThat(extension(InstanceProbes.class).claimInBulk(both, 10, HOUR).drained())
-                .containsExactly(drained);
+        assertThat(store.claims().claimInBulk(both, 10, HOUR).drained()).containsExactly(drained);
     }
 
     private long withItems(String id, int items) {
@@ -158,13 +155,8 @@ abstract class InstanceControlContract<T> extends QueueFixture<T> {
     }
 
     private List<String> ids(Selection selection) {
-        return extension(InstanceControls.class).statuses(QUEUE, selection, 10).stream()
+        return store.instanceControls().statuses(QUEUE, selection, 10).stream()
                 .map(InstanceStatus::instance)
                 .toList();
-    }
-
-    private <E> E extension(Class<E> type) {
-        assumeTrue(store.extension(type).isPresent(), "the store does not implement " + type.getSimpleName());
-        return store.extension(type).orElseThrow();
     }
 }

@@ -2,8 +2,6 @@
 package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Status;
@@ -46,7 +44,7 @@ abstract class LagContract<T> extends RebuildFixture<T> {
 
     @Test
     void a_reading_counts_the_nodes_that_can_run_each_child_that_is_not_paused() {
-        assumeFalse(store.lag().read().hosts().isEmpty(), "the store does not report hosts");
+        assertThat(store.lag().read().hosts()).isNotEmpty();
         long node = store.leases().join("host", Duration.ofMinutes(7), Set.of("search"));
         Hosts before = hosts("search");
         store.leases().beat(node);
@@ -143,8 +141,13 @@ abstract class LagContract<T> extends RebuildFixture<T> {
     @Test
     void the_last_failure_is_visible_to_all_nodes() throws Exception {
         int search = child("search").no();
-        store.lag().failed(List.of(new Failed(search, 0, "down"), new Failed(search, 1, "slow\0")));
-        store.lag().failed(List.of(new Failed(search, 0, "still down")));
+        store.failureFacts()
+                .failed(List.of(
+                        new FailureFacts.Failure(new Failed(search, 0, "down"), FailureFacts.Kind.OTHER, null),
+                        new FailureFacts.Failure(new Failed(search, 1, "slow\0"), FailureFacts.Kind.OTHER, null)));
+        store.failureFacts()
+                .failed(List.of(
+                        new FailureFacts.Failure(new Failed(search, 0, "still down"), FailureFacts.Kind.OTHER, null)));
 
         assertThat(anotherNode().lag().read().places())
                 .filteredOn(place -> place.child().equals("search"))
@@ -154,8 +157,7 @@ abstract class LagContract<T> extends RebuildFixture<T> {
 
     @Test
     void the_facts_of_a_failure_last_until_another_failure_replaces_it() throws Exception {
-        assumeTrue(store.extension(FailureFacts.class).isPresent());
-        FailureFacts facts = store.extension(FailureFacts.class).orElseThrow();
+        FailureFacts facts = store.failureFacts();
         publishThree();
         int search = child("search").no();
         FailedEvent due = new FailedEvent(read(assets(0)).get(0).event().entity(), "changed", 2, Duration.ZERO, true);
@@ -168,9 +170,6 @@ abstract class LagContract<T> extends RebuildFixture<T> {
         assertThat(place("search", 0).failure().map(Status.Failure::cause)).contains("bug");
 
         // An earlier release stores only the text.
-        store.lag().failed(List.of(bug.failed()));
-        assertThat(facts.read(child("search"))).containsExactly(down);
-
         FailedEvent later = new FailedEvent(due.entity(), "changed", 3, Duration.ofHours(1), false);
         facts.failed(List.of(new Failure(bug.failed(), bug.kind(), later)));
         assertThat(Objects.requireNonNull(facts.read(child("search")).get(0).event())
@@ -186,11 +185,15 @@ abstract class LagContract<T> extends RebuildFixture<T> {
     @Test
     void a_failure_of_an_ended_attachment_is_not_reported_for_the_next() {
         int before = child("search").no();
-        store.lag().failed(List.of(new Failed(before, 0, "down")));
+        store.failureFacts()
+                .failed(List.of(
+                        new FailureFacts.Failure(new Failed(before, 0, "down"), FailureFacts.Kind.OTHER, null)));
         attachments.detach("search");
         assertThat(store.lag().read().places()).extracting(Place::child).containsOnly("table");
         attachments.attach(child("search", "assets", true));
-        store.lag().failed(List.of(new Failed(before, 0, "down")));
+        store.failureFacts()
+                .failed(List.of(
+                        new FailureFacts.Failure(new Failed(before, 0, "down"), FailureFacts.Kind.OTHER, null)));
 
         assertThat(place("search", 0).failure()).isEmpty();
     }

@@ -39,8 +39,12 @@ abstract class LaneContract<T> extends StoreFixture<T> {
     @BeforeEach
     void declare() throws Exception {
         StreamSpec onAnotherLane = StreamSpec.named("bulk").lane(BULK);
-        layout = store.open(new Declaration(
-                List.of(ASSETS, AUDIT, onAnotherLane), List.of(SEARCH, TABLE), new TextCodec(), Settings.defaults()));
+        layout = store.lifecycle()
+                .open(new Declaration(
+                        List.of(ASSETS, AUDIT, onAnotherLane),
+                        List.of(SEARCH, TABLE),
+                        new TextCodec(),
+                        Settings.defaults()));
         bulk = new StreamPartition(layout.stream("bulk").orElseThrow().no(), 0);
         store.notifications().listen(listener);
         listener.until("connected");

@@ -2,13 +2,12 @@
 package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.internal.store.Cursors;
 import dev.fanout.internal.store.Declaration;
-import dev.fanout.internal.store.LogHeads;
-import dev.fanout.internal.store.LogHeads.Head;
-import dev.fanout.internal.store.LogHeads.Snapshot;
+import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.Log.Head;
+import dev.fanout.internal.store.Log.Snapshot;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -16,15 +15,14 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@code LogHeads}. */
+/** Tests {@code Log}. */
 abstract class LogHeadContract<T> extends AttachmentFixture<T> {
 
-    private LogHeads heads;
+    private Log heads;
 
     @BeforeEach
-    void requireSupport() {
-        assumeTrue(store.extension(LogHeads.class).isPresent(), "the store does not implement LogHeads");
-        heads = store.extension(LogHeads.class).orElseThrow();
+    void setUp() {
+        heads = store.log();
     }
 
     @Test

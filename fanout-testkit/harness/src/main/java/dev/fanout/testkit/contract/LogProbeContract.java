@@ -2,7 +2,6 @@
 package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.internal.store.Frontier;
 import dev.fanout.internal.store.LogProbes;
@@ -19,9 +18,8 @@ abstract class LogProbeContract<T> extends AttachmentFixture<T> {
     private LogProbes probes;
 
     @BeforeEach
-    void requireSupport() {
-        assumeTrue(store.extension(LogProbes.class).isPresent(), "the store does not implement LogProbes");
-        probes = store.extension(LogProbes.class).orElseThrow();
+    void setUp() {
+        probes = store.logProbes();
     }
 
     @Test

@@ -2,20 +2,19 @@
 package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.InstanceSpec;
 import dev.fanout.InstanceSpec.Policy;
+import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.Claims.Holding;
 import dev.fanout.internal.store.Claims.InstanceQueue;
+import dev.fanout.internal.store.Claims.NextClaim;
 import dev.fanout.internal.store.InstanceControls;
-import dev.fanout.internal.store.InstanceProbes;
-import dev.fanout.internal.store.InstanceProbes.NextClaim;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@code InstanceProbes.claimNext}. */
+/** Tests {@code Claims.claimNext}. */
 abstract class NextClaimContract<T> extends QueueFixture<T> {
 
     private static final List<Claim> NONE = List.of();
@@ -23,7 +22,7 @@ abstract class NextClaimContract<T> extends QueueFixture<T> {
     @Test
     void one_call_acknowledges_claims_beside_the_items_in_flight_and_reads_the_events() {
         InstanceQueue line = instance(3);
-        List<Claim> first = claims.claimPlain(List.of(line.no()), 2, MINUTE);
+        List<Claim> first = claims.claimInBulk(List.of(line.no()), 2, MINUTE).claims();
 
         NextClaim next = next(first.subList(0, 1), line, 10);
 
@@ -48,7 +47,7 @@ abstract class NextClaimContract<T> extends QueueFixture<T> {
 
         assertThat(next(NONE, line, 10)).isEqualTo(new NextClaim(NONE, List.of(), NONE, 2, false));
         assertThat(claim(line.no(), 10)).isEmpty();
-        assertThat(claims.claimPlain(List.of(line.no()), 10, MINUTE)).isEmpty();
+        assertThat(claims.claimInBulk(List.of(line.no()), 10, MINUTE).claims()).isEmpty();
     }
 
     @Test
@@ -119,7 +118,7 @@ abstract class NextClaimContract<T> extends QueueFixture<T> {
         assertRefused(next(NONE, new InstanceQueue(line.no(), "other", line.id()), 1));
         assertRefused(probes().claimNext(NONE, "other", line, 1, MINUTE));
 
-        InstanceControls controls = store.extension(InstanceControls.class).orElseThrow();
+        InstanceControls controls = store.instanceControls();
         controls.pause(line.no(), true);
         assertRefused(next(NONE, line, 1));
         controls.pause(line.no(), false);
@@ -152,8 +151,7 @@ abstract class NextClaimContract<T> extends QueueFixture<T> {
         return probes().claimNext(done, QUEUE, line, most, MINUTE);
     }
 
-    private InstanceProbes probes() {
-        assumeTrue(store.extension(InstanceProbes.class).isPresent(), "the store does not implement InstanceProbes");
-        return store.extension(InstanceProbes.class).orElseThrow();
+    private Claims probes() {
+        return store.claims();
     }
 }

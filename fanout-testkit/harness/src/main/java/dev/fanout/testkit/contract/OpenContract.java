@@ -14,7 +14,7 @@ import dev.fanout.internal.store.Cursors.Parking;
 import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Lease;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,60 +47,62 @@ abstract class OpenContract<T> extends StoreFixture<T> {
     @Test
     void opening_again_changes_nothing_and_keeps_the_epoch() throws Exception {
         Declaration.Child again = StoreRecords.child("search", "assets", "SELF_GATED", true, "00000000000000ff");
-        Layout reopened = harness.connect().open(declaring(List.of(ASSETS, AUDIT), List.of(again, TABLE)));
+        Layout reopened = harness.connect().lifecycle().open(declaring(List.of(ASSETS, AUDIT), List.of(again, TABLE)));
         assertThat(reopened).isEqualTo(layout);
     }
 
     @Test
     void declarations_of_other_processes_are_visible() throws Exception {
-        Layout other = harness.connect().open(declaring(List.of(LATER), List.of()));
+        Layout other = harness.connect().lifecycle().open(declaring(List.of(LATER), List.of()));
         assertThat(other.streams()).containsAll(layout.streams()).hasSize(3);
         assertThat(other.attachments()).containsExactlyInAnyOrderElementsOf(layout.attachments());
     }
 
     @Test
     void another_number_of_partitions_is_refused_with_both_values() throws Exception {
-        Store<T> other = harness.connect();
+        Storage<T> other = harness.connect();
         Declaration differing = declaring(List.of(LATER, ASSETS.partitions(7)), List.of());
-        assertThatThrownBy(() -> other.open(differing))
+        assertThatThrownBy(() -> other.lifecycle().open(differing))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContainingAll("assets", "2", "7");
     }
 
     @Test
     void another_lane_is_refused_with_both_values() throws Exception {
-        Store<T> other = harness.connect();
-        assertThatThrownBy(() -> other.open(declaring(List.of(ASSETS.lane(5)), List.of())))
+        Storage<T> other = harness.connect();
+        assertThatThrownBy(() -> other.lifecycle().open(declaring(List.of(ASSETS.lane(5)), List.of())))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContainingAll("assets", "lane", "0", "5");
     }
 
     @Test
     void a_child_declared_on_another_stream_is_refused_with_both_values() throws Exception {
-        Store<T> other = harness.connect();
+        Storage<T> other = harness.connect();
         Declaration.Child moved = StoreRecords.child("search", "audit", "SELF_GATED", true, "00000000000000ff");
-        assertThatThrownBy(() -> other.open(declaring(List.of(), List.of(moved))))
+        assertThatThrownBy(() -> other.lifecycle().open(declaring(List.of(), List.of(moved))))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContainingAll("search", "assets", "audit");
     }
 
     @Test
     void a_declaration_that_is_refused_stores_nothing() throws Exception {
-        Store<T> other = harness.connect();
-        assertThatThrownBy(() -> other.open(declaring(List.of(LATER, ASSETS.partitions(7)), List.of())))
+        Storage<T> other = harness.connect();
+        assertThatThrownBy(() -> other.lifecycle().open(declaring(List.of(LATER, ASSETS.partitions(7)), List.of())))
                 .isInstanceOf(StartRefusedException.class);
         assertThat(layoutInTransaction(store)).contains(layout);
     }
 
     @Test
     void children_of_other_processes_count_towards_the_limit_of_a_stream() throws Exception {
-        harness.connect().open(declaring(List.of(), children("a", 100)));
-        Store<T> other = harness.connect();
-        assertThatThrownBy(() -> other.open(declaring(List.of(), children("b", 7))))
+        harness.connect().lifecycle().open(declaring(List.of(), children("a", 100)));
+        Storage<T> other = harness.connect();
+        assertThatThrownBy(() -> other.lifecycle().open(declaring(List.of(), children("b", 7))))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContaining("'assets' has 109 children");
         assertThat(layoutInTransaction(store).orElseThrow().attachments()).hasSize(102);
-        assertThat(other.open(declaring(List.of(), children("b", 6))).attachments())
+        assertThat(other.lifecycle()
+                        .open(declaring(List.of(), children("b", 6)))
+                        .attachments())
                 .hasSize(108);
     }
 
@@ -157,17 +159,18 @@ abstract class OpenContract<T> extends StoreFixture<T> {
     void opening_with_another_delay_keeps_the_stored_one() throws Exception {
         assertThat(child("search").delay()).isZero();
         Duration otherPartitioner = Duration.ofSeconds(90).plusNanos(1);
-        Layout before = harness.connect().open(delaying(otherPartitioner));
-        Store<T> other = harness.connect();
+        Layout before = harness.connect().lifecycle().open(delaying(otherPartitioner));
+        Storage<T> other = harness.connect();
 
-        assertThat(other.open(delaying(Duration.ZERO))).isEqualTo(before);
-        assertThat(harness.connect().open(delaying(otherPartitioner))).isEqualTo(before);
+        assertThat(other.lifecycle().open(delaying(Duration.ZERO))).isEqualTo(before);
+        assertThat(harness.connect().lifecycle().open(delaying(otherPartitioner)))
+                .isEqualTo(before);
     }
 
     @Test
     void a_filter_is_code_of_each_process_and_may_be_declared_anew() throws Exception {
-        harness.connect().open(declaring(List.of(), List.of(filtering("[\"one\"]"))));
-        Layout after = harness.connect().open(declaring(List.of(), List.of(filtering(null))));
+        harness.connect().lifecycle().open(declaring(List.of(), List.of(filtering("[\"one\"]"))));
+        Layout after = harness.connect().lifecycle().open(declaring(List.of(), List.of(filtering(null))));
         assertThat(after.attachment("picky")).isPresent();
     }
 
@@ -180,23 +183,23 @@ abstract class OpenContract<T> extends StoreFixture<T> {
     void a_child_that_publishes_to_a_stream_is_stored_with_it() throws Exception {
         Declaration.Child link = new Declaration.Child(
                 "link", "assets", "STREAM", "audit", Duration.ZERO, null, true, "00000000000000b1", null);
-        Layout linked = harness.connect().open(declaring(List.of(), List.of(link)));
+        Layout linked = harness.connect().lifecycle().open(declaring(List.of(), List.of(link)));
         assertThat(linked.feeding(linked.stream("audit").orElseThrow()))
                 .hasValue(linked.attachment("link").orElseThrow());
         assertThat(linked.feeding(linked.stream("assets").orElseThrow())).isEmpty();
         Declaration.Child elsewhere = new Declaration.Child(
                 "link", "assets", "STREAM", "later", Duration.ZERO, null, true, "00000000000000b1", null);
-        Store<T> other = harness.connect();
-        assertThatThrownBy(() -> other.open(declaring(List.of(LATER), List.of(elsewhere))))
+        Storage<T> other = harness.connect();
+        assertThatThrownBy(() -> other.lifecycle().open(declaring(List.of(LATER), List.of(elsewhere))))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContaining("link");
     }
 
     @Test
     void another_partitioner_is_refused() throws Exception {
-        Store<T> other = harness.connect();
+        Storage<T> other = harness.connect();
         Declaration differing = declaring(List.of(ASSETS.partitioner(StreamSpec.Partitioner.TENANT)), List.of());
-        assertThatThrownBy(() -> other.open(differing))
+        assertThatThrownBy(() -> other.lifecycle().open(differing))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContainingAll("assets");
     }
@@ -213,12 +216,12 @@ abstract class OpenContract<T> extends StoreFixture<T> {
         CyclicBarrier together = new CyclicBarrier(8);
         List<Future<Layout>> opening = new ArrayList<>();
         for (int i = 0; i < 8; i++) {
-            Store<T> process = harness.connect();
+            Storage<T> process = harness.connect();
             Declaration.Child child = StoreRecords.child("late", "later", "PLAIN", false, "000000000000000" + i);
             Declaration declaration = declaring(List.of(LATER), List.of(child));
             opening.add(inBackground(() -> {
                 together.await(60, TimeUnit.SECONDS);
-                return process.open(declaration);
+                return process.lifecycle().open(declaration);
             }));
         }
         Layout first = await(opening.get(0));
@@ -236,12 +239,13 @@ abstract class OpenContract<T> extends StoreFixture<T> {
     private Layout.Attachment attach(String name, boolean fromBeginning) throws Exception {
         Declaration.Child child = StoreRecords.child(name, "assets", "SELF_GATED", fromBeginning, "00000000000000b1");
         return harness.connect()
+                .lifecycle()
                 .open(declaring(List.of(), List.of(child)))
                 .attachment(name)
                 .orElseThrow();
     }
 
-    private Optional<Layout> layoutInTransaction(Store<T> process) throws Exception {
+    private Optional<Layout> layoutInTransaction(Storage<T> process) throws Exception {
         T tx = harness.begin();
         Optional<Layout> read = process.appends().layout(tx);
         harness.commit(tx);

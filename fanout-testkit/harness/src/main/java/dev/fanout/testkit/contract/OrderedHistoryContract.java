@@ -2,7 +2,6 @@
 package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.EntityRef;
 import dev.fanout.StreamSpec.Partitioner;
@@ -32,8 +31,7 @@ abstract class OrderedHistoryContract<T> extends RebuildFixture<T> {
 
     @BeforeEach
     void requireExtension() {
-        assumeTrue(store.extension(OrderedHistory.class).isPresent());
-        ordered = store.extension(OrderedHistory.class).orElseThrow();
+        ordered = store.orderedHistory();
     }
 
     @Test

@@ -21,7 +21,7 @@ import dev.fanout.internal.store.Parked.Action;
 import dev.fanout.internal.store.Parked.Position;
 import dev.fanout.internal.store.Parked.Request;
 import dev.fanout.internal.store.StaleStateException;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -274,7 +274,7 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     @Test
     void a_request_notifies_all_nodes() throws Exception {
         parkAll();
-        Store<T> other = anotherNode();
+        Storage<T> other = anotherNode();
         RecordingListener here = listening(store);
         RecordingListener there = listening(other);
         request("a", Action.REQUEUE);
@@ -359,9 +359,13 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     void the_attempts_of_a_parked_entity_are_those_that_the_list_shows() {
         parkAll();
         Request request = new Request(a, AppendBuilder.asset("a"), Action.REQUEUE, 0, 1);
-        assertThat(store.parked().attempts(child("search"), request))
-                .isEqualTo(Map.of(listed(0).version(), listed(0).attempts()));
-        assertThat(store.parked().attempts(child("table"), request)).isEmpty();
+        assertThat(store.eventAttempts().count(child("search"), request.entityNo()))
+                .hasValueSatisfying(count -> {
+                    assertThat(count.version()).isEqualTo(listed(0).version());
+                    assertThat(count.attempts()).isEqualTo(listed(0).attempts());
+                });
+        assertThat(store.eventAttempts().count(child("table"), request.entityNo()))
+                .isEmpty();
     }
 
     @Test
@@ -484,7 +488,7 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
                 .get(n);
     }
 
-    private static RecordingListener listening(Store<?> node) throws InterruptedException {
+    private static RecordingListener listening(Storage<?> node) throws InterruptedException {
         RecordingListener listener = new RecordingListener();
         node.notifications().listen(listener);
         listener.until("connected");

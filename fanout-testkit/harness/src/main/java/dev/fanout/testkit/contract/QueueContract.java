@@ -349,7 +349,8 @@ abstract class QueueContract<T> extends StoreFixture<T> {
                 InstanceSpec.of("late").fromBeginning());
         long a = stored("a").no();
         store.cursors().advance(checkpoint(4, items(a, 0, 1, 2, 3)));
-        List<Claim> claims = store.claims().claimPlain(List.of(a), 1, Duration.ofMinutes(1));
+        List<Claim> claims =
+                store.claims().claimInBulk(List.of(a), 1, Duration.ofMinutes(1)).claims();
         assertThat(store.claims().hold(claims, new Holding(false, Duration.ZERO, true, 0, "dead")))
                 .isEmpty();
 

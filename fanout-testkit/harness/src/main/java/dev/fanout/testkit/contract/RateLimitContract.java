@@ -2,7 +2,6 @@
 package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.Rate;
 import dev.fanout.RateLimits.Limit;
@@ -22,10 +21,8 @@ abstract class RateLimitContract<T> extends StoreFixture<T> {
     private RateLimitRecords records;
 
     @BeforeEach
-    void requireSupport() {
-        assumeTrue(
-                store.extension(RateLimitRecords.class).isPresent(), "the store does not implement RateLimitRecords");
-        records = store.extension(RateLimitRecords.class).orElseThrow();
+    void setUp() {
+        records = store.rateLimits();
     }
 
     @Test

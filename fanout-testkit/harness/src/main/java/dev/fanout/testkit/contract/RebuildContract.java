@@ -11,6 +11,7 @@ import dev.fanout.Status;
 import dev.fanout.internal.store.Cursors.Counts;
 import dev.fanout.internal.store.Cursors.Cursor;
 import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.History.Ahead;
 import dev.fanout.internal.store.History.Numbered;
@@ -37,7 +38,9 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
         Attachment before = stored("search").attachment();
         Lease owned = take("child/search/0");
         store.cursors().advance(checkpoint(owned, before, 2, Counts.NONE));
-        store.lag().failed(List.of(new Failed(before.no(), 0, "why it is rebuilt")));
+        store.failureFacts()
+                .failed(List.of(new FailureFacts.Failure(
+                        new Failed(before.no(), 0, "why it is rebuilt"), FailureFacts.Kind.OTHER, null)));
 
         assertThat(history.begin(IN_PLACE)).isTrue();
 

@@ -3,8 +3,6 @@ package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.abort;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.InstanceSpec;
 import dev.fanout.Queue.State;
@@ -53,12 +51,8 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
     private Repartitioning repartitioning;
 
     @BeforeEach
-    void requireSupport() {
-        try {
-            repartitioning = store.repartitioning();
-        } catch (UnsupportedOperationException optional) {
-            repartitioning = abort(optional.getMessage());
-        }
+    void setUp() {
+        repartitioning = store.repartitioning();
     }
 
     @Test
@@ -104,13 +98,13 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
     void another_declared_number_is_accepted_only_after_a_repartition() throws Exception {
         Declaration five =
                 new Declaration(List.of(ASSETS.partitions(5)), List.of(), new TextCodec(), Settings.defaults());
-        assertThatThrownBy(() -> harness.connect().open(five))
+        assertThatThrownBy(() -> harness.connect().lifecycle().open(five))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContaining("repartition");
 
         repartitioning.repartition("assets", 8);
 
-        Layout opened = harness.connect().open(five);
+        Layout opened = harness.connect().lifecycle().open(five);
         assertThat(opened.stream("assets").orElseThrow().setSizes()).containsExactly(2, 8);
         assertThat(opened.reading(child("search")).index()).isZero();
     }
@@ -240,7 +234,8 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
         assertThat(repartitioning.handOverParked(owner, search, 0, 0, Set.of())).isFalse();
         repartitioning.repartition("assets", 8);
 
-        assumeTrue(repartitioning.handOverParked(owner, search, 0, 0, Set.of(entity)), "optional operation");
+        assertThat(repartitioning.handOverParked(owner, search, 0, 0, Set.of(entity)))
+                .isTrue();
         repartitioning.handOverParked(former, search, 0, 0, Set.of());
         assertThat(repartitioning.pass(search, 0)).isFalse();
 

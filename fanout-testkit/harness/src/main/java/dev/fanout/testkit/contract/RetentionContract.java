@@ -157,7 +157,9 @@ abstract class RetentionContract<T> extends StoreFixture<T> {
     }
 
     private void open(StreamSpec assets, Settings settings) throws Exception {
-        harness.connect().open(new Declaration(List.of(assets, AUDIT), List.of(SEARCH), new TextCodec(), settings));
+        harness.connect()
+                .lifecycle()
+                .open(new Declaration(List.of(assets, AUDIT), List.of(SEARCH), new TextCodec(), settings));
     }
 
     private Duration kept() {

@@ -9,9 +9,13 @@ import dev.fanout.internal.store.AttemptLimit;
 import dev.fanout.internal.store.Blocks;
 import dev.fanout.internal.store.Blocks.Block;
 import dev.fanout.internal.store.BoundedUnparking;
+import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Claims.ClaimKind;
+import dev.fanout.internal.store.Claims.Claimed;
 import dev.fanout.internal.store.Claims.Holding;
 import dev.fanout.internal.store.Claims.InstanceQueue;
+import dev.fanout.internal.store.Claims.Retry;
 import dev.fanout.internal.store.Cursors.Blocked;
 import dev.fanout.internal.store.Cursors.Checkpoint;
 import dev.fanout.internal.store.Cursors.Counts;
@@ -27,18 +31,12 @@ import dev.fanout.internal.store.ItemRetries.Stalled;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Parked.InstanceEntity;
 import dev.fanout.internal.store.Parked.Position;
-import dev.fanout.internal.store.ParkedSelections;
-import dev.fanout.internal.store.ParkedSelections.Selected;
+import dev.fanout.internal.store.Parked.Selected;
+import dev.fanout.internal.store.Parked.Waiting;
 import dev.fanout.internal.store.Queues.Enqueued;
 import dev.fanout.internal.store.Queues.Item;
-import dev.fanout.internal.store.ScheduledRetries;
-import dev.fanout.internal.store.ScheduledRetries.InstanceEntity;
-import dev.fanout.internal.store.ScheduledRetries.Waiting;
-import dev.fanout.internal.store.SelectiveClaims;
-import dev.fanout.internal.store.SelectiveClaims.ClaimKind;
-import dev.fanout.internal.store.SelectiveClaims.Claimed;
-import dev.fanout.internal.store.SelectiveClaims.Retry;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -47,7 +45,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
 /** Tests scheduled retries, the reading of retried items, and the selection of parked entities. */
@@ -65,7 +62,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
     @Test
     void a_parked_entity_follows_the_schedule_which_restarts_for_another_event() {
-        ScheduledRetries retries = require(ScheduledRetries.class);
+        Parked retries = store.parked();
         park("a", 1, 0, true);
         assertThat(retries.retryParked(queue, List.of(HOUR), 9)).isZero();
         assertThat(retries.retryParked(queue, ONCE, 9)).isOne();
@@ -94,12 +91,12 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
     @Test
     void an_exhausted_or_rejected_event_is_handed_to_the_fallback_once() {
-        EventAttempts attempts = require(EventAttempts.class);
+        EventAttempts attempts = store.eventAttempts();
         AttemptLimit limit = new AttemptLimit(2, true);
         park("a", 1, 0, true);
         park("b", 1, 0, false);
         attempts.storeLimit(queue, limit);
-        assertThat(require(ScheduledRetries.class).waiting(9, HOUR)).containsExactly(new Waiting(queue.no(), 1, 1));
+        assertThat(store.parked().waiting(9, HOUR)).containsExactly(new Waiting(queue.no(), 1, 1));
         attempts.endAttempts(queue, 1, null, limit);
         attempts.endAttempts(queue, 0, records("a").get(0).entityNo(), limit);
         assertThat(requests()).isEmpty();
@@ -112,7 +109,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         assertThat(store.parked().requests(queue, 0, 9))
                 .extracting(Parked.Request::wish)
                 .containsExactlyInAnyOrder(Action.DISCARD, Action.REQUEUE);
-        assertThat(require(ScheduledRetries.class).waiting(9, HOUR)).containsExactly(new Waiting(queue.no(), 2, 0));
+        assertThat(store.parked().waiting(9, HOUR)).containsExactly(new Waiting(queue.no(), 2, 0));
 
         park("a", 1, 1, false);
         attempts.endAttempts(queue, 0, null, limit);
@@ -124,13 +121,13 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
     @Test
     void without_a_fallback_only_an_operator_can_retry_an_exhausted_event() {
-        ScheduledRetries retries = require(ScheduledRetries.class);
+        Parked retries = store.parked();
         park("a", 1, 0, true, true);
         park("b", 1, 0, true, true);
         assertThat(retries.retryParked(queue, ALWAYS, 9)).isEqualTo(2);
         store.parked().request(queue, Optional.of(AppendBuilder.asset("b")), Action.REQUEUE);
 
-        require(EventAttempts.class).endAttempts(queue, 0, null, new AttemptLimit(1, false));
+        store.eventAttempts().endAttempts(queue, 0, null, new AttemptLimit(1, false));
 
         assertThat(store.parked().requests(queue, 0, 9))
                 .extracting(request -> request.entity().id())
@@ -141,7 +138,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
     @Test
     void a_limit_of_attempts_is_stored_and_removed() {
-        EventAttempts attempts = require(EventAttempts.class);
+        EventAttempts attempts = store.eventAttempts();
         attempts.storeLimit(queue, new AttemptLimit(3, true));
         assertThat(attempts.limits()).isEqualTo(Map.of(queue.no(), new AttemptLimit(3, true)));
 
@@ -150,7 +147,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
     }
 
     private Optional<EventAttempts.Count> attempts(String id) {
-        return require(EventAttempts.class).count(queue, records(id).get(0).entityNo());
+        return store.eventAttempts().count(queue, records(id).get(0).entityNo());
     }
 
     @Test
@@ -159,14 +156,13 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         park("b", 1, 0, true);
         store.parked().request(queue, Optional.of(AppendBuilder.asset("b")), Action.DISCARD);
 
-        assertThat(require(ScheduledRetries.class).retryParked(queue, ALWAYS, 9))
-                .isZero();
+        assertThat(store.parked().retryParked(queue, ALWAYS, 9)).isZero();
         assertThat(requests()).containsExactly("DISCARD b 3");
     }
 
     @Test
     void automatic_retries_cover_only_marked_entities_and_end_with_the_schedule() {
-        ScheduledRetries retries = require(ScheduledRetries.class);
+        Parked retries = store.parked();
         park("a", 1, 0, true, true);
         park("b", 1, 0, true);
         assertThat(retries.waiting(2, HOUR)).containsExactly(new Waiting(queue.no(), 1, 1));
@@ -186,7 +182,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
     @Test
     void automatic_retries_end_with_a_rejection_five_other_failures_or_a_long_wait() {
-        ScheduledRetries retries = require(ScheduledRetries.class);
+        Parked retries = store.parked();
         park("a", 1, 0, true, true);
         assertThat(retries.waiting(9, Duration.ZERO)).isEmpty();
         assertThat(retries.retryTransient(queue, ALWAYS, Duration.ZERO, 9)).isZero();
@@ -205,7 +201,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
     @Test
     void transient_failures_of_an_item_are_counted_for_its_owner_and_use_up_no_attempt() {
-        ItemRetries items = require(ItemRetries.class);
+        ItemRetries items = store.itemRetries();
         long instance = registerAndEnqueue(InstanceSpec.of(ID));
         Holding released = new Holding(false, Duration.ZERO, false, 0, "down");
         claims.hold(claim(instance, 1), released);
@@ -221,7 +217,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
     }
 
     private Claimed claimKind(long instance, ClaimKind kind, @Nullable Duration age) {
-        return require(SelectiveClaims.class).claim(List.of(instance), 9, MINUTE, 5, kind, age);
+        return store.claims().claim(List.of(instance), 9, MINUTE, 5, kind, age);
     }
 
     private long enqueueOnePerEntity(int entities) {
@@ -264,7 +260,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         claims.hold(all, new Holding(false, Duration.ZERO, false, 0, "down"));
         assertThat(store.queues().backlogs(List.of(instance), 9)).isEqualTo(Map.of(instance, 3));
 
-        require(ItemRetries.class).countTransientFailure(claim(instance, 1).get(0));
+        store.itemRetries().countTransientFailure(claim(instance, 1).get(0));
         assertThat(store.queues().backlogs(List.of(instance), 9)).isEqualTo(Map.of(instance, 0));
     }
 
@@ -298,7 +294,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
     void a_retry_is_claimed_early_unless_it_failed_recently_or_the_handler_chose_its_delay() {
         long instance = enqueueOnePerEntity(2);
         claims.hold(claim(instance, 1), new Holding(false, HOUR, false, 0, "down"));
-        claims.hold(claim(instance, 1), new Holding(false, HOUR, false, 0, SelectiveClaims.DEFERRED));
+        claims.hold(claim(instance, 1), new Holding(false, HOUR, false, 0, Claims.DEFERRED));
 
         assertThat(claimKind(instance, ClaimKind.RETRY, null).claims()).isEmpty();
         assertThat(claimKind(instance, ClaimKind.RETRY, HOUR).claims()).isEmpty();
@@ -314,7 +310,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
     void an_item_is_claimed_early_a_limited_number_of_times() {
         long instance = enqueueOnePerEntity(1);
         var claimed = claim(instance, 1);
-        for (int attempt = 1; attempt <= SelectiveClaims.MAX_EARLY_ATTEMPT; attempt++) {
+        for (int attempt = 1; attempt <= Claims.MAX_EARLY_ATTEMPT; attempt++) {
             assertThat(claimed).as("attempt %d", attempt).hasSize(1);
             claims.hold(claimed, new Holding(false, HOUR, false, 0, "down"));
             claimed =
@@ -338,8 +334,8 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
     @Test
     void a_dead_item_follows_the_schedule_and_counts_from_its_requeue() {
-        ScheduledRetries retries = require(ScheduledRetries.class);
-        ItemRetries items = require(ItemRetries.class);
+        Parked retries = store.parked();
+        ItemRetries items = store.itemRetries();
         long instance = registerAndEnqueue(InstanceSpec.of(ID));
         claims.hold(claim(instance, 1), DIED);
         claims.hold(claim(instance, 1), REJECTED);
@@ -365,14 +361,14 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         claims.requeue(instance, Optional.empty());
         List<Claim> again = claim(instance, 1);
 
-        assertThat(require(ItemRetries.class).requeued(again).values()).containsExactly(new Requeued(1, 0, false));
+        assertThat(store.itemRetries().requeued(again).values()).containsExactly(new Requeued(1, 0, false));
         claims.hold(again, REJECTED);
-        assertThat(require(ScheduledRetries.class).retryDead(QUEUE, ALWAYS, 9)).isZero();
+        assertThat(store.parked().retryDead(QUEUE, ALWAYS, 9)).isZero();
     }
 
     @Test
     void an_item_is_stalled_by_its_deliveries_and_its_age_until_its_instance_is_removed() {
-        ItemRetries items = require(ItemRetries.class);
+        ItemRetries items = store.itemRetries();
         long instance = registerAndEnqueue(InstanceSpec.of(ID));
         claims.hold(claim(instance, 1), new Holding(false, HOUR, false, 0, "down"));
         claims.hold(claim(instance, 1), new Holding(false, HOUR, false, 0, null));
@@ -394,7 +390,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
     @Test
     void a_marked_instance_is_failing_while_it_has_a_live_failed_item() {
-        ItemRetries items = require(ItemRetries.class);
+        ItemRetries items = store.itemRetries();
         long instance = enqueueOnePerEntity(3);
         List<Claim> all = claim(instance, 3);
         items.markFailing(List.of(instance), true);
@@ -421,15 +417,15 @@ abstract class RetryContract<T> extends QueueFixture<T> {
     void released_and_deferred_items_make_no_instance_failing() {
         long instance = enqueueOnePerEntity(2);
         claims.hold(claim(instance, 1), new Holding(false, HOUR, false, 0, null));
-        claims.hold(claim(instance, 1), new Holding(false, HOUR, false, 0, SelectiveClaims.DEFERRED));
-        require(ItemRetries.class).markFailing(List.of(instance), true);
+        claims.hold(claim(instance, 1), new Holding(false, HOUR, false, 0, Claims.DEFERRED));
+        store.itemRetries().markFailing(List.of(instance), true);
 
-        assertThat(require(ItemRetries.class).failing(QUEUE)).isEmpty();
+        assertThat(store.itemRetries().failing(QUEUE)).isEmpty();
     }
 
     @Test
     void a_mark_keeps_its_time_until_it_is_removed() {
-        ItemRetries items = require(ItemRetries.class);
+        ItemRetries items = store.itemRetries();
         long first = registerFailing("first");
         long second = registerFailing("second");
 
@@ -446,7 +442,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
     @Test
     void a_mark_that_has_outlived_its_items_starts_afresh() {
-        ItemRetries items = require(ItemRetries.class);
+        ItemRetries items = store.itemRetries();
         long first = registerAndEnqueue(InstanceSpec.of("first"));
         items.markFailing(List.of(first), true);
         long second = registerFailing("second");
@@ -459,8 +455,8 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
     @Test
     void paused_and_removed_instances_are_neither_failing_nor_active() {
-        ItemRetries items = require(ItemRetries.class);
-        InstanceControls controls = require(InstanceControls.class);
+        ItemRetries items = store.itemRetries();
+        InstanceControls controls = store.instanceControls();
         long first = registerFailing("first");
         long second = registerFailing("second");
         long third = registerFailing("third");
@@ -483,19 +479,19 @@ abstract class RetryContract<T> extends QueueFixture<T> {
     private long registerFailing(String id) {
         long instance = registerAndEnqueue(InstanceSpec.of(id));
         claims.hold(claim(instance, 1), DOWN);
-        require(ItemRetries.class).markFailing(List.of(instance), true);
+        store.itemRetries().markFailing(List.of(instance), true);
         return instance;
     }
 
     private List<Long> failingInstances() {
-        return require(ItemRetries.class).failing(QUEUE).stream()
+        return store.itemRetries().failing(QUEUE).stream()
                 .map(one -> one.instance().no())
                 .toList();
     }
 
     @Test
     void an_entity_that_is_parked_for_an_instance_is_due_once_per_interval() {
-        ScheduledRetries retries = require(ScheduledRetries.class);
+        Parked retries = store.parked();
         parkForInstance();
 
         assertThat(retries.takeDueInstanceEntities(QUEUE, ONCE, 9))
@@ -505,8 +501,8 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
     @Test
     void a_manual_requeue_starts_the_retries_of_a_parked_entity_afresh() {
-        ScheduledRetries retries = require(ScheduledRetries.class);
-        ParkedSelections selections = require(ParkedSelections.class);
+        Parked retries = store.parked();
+        Parked selections = store.parked();
         long entity = records("a").get(0).entityNo();
         List<Runnable> requeues = List.of(
                 () -> store.parked().request(queue, Optional.empty(), Action.REQUEUE),
@@ -533,7 +529,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
     @Test
     void a_manual_requeue_starts_the_schedule_of_a_dead_item_afresh() {
-        ScheduledRetries retries = require(ScheduledRetries.class);
+        Parked retries = store.parked();
         long instance = registerAndEnqueue(InstanceSpec.of(ID));
         claims.hold(claim(instance, 1), DIED);
         assertThat(retries.retryDead(QUEUE, ONCE, 9)).isOne();
@@ -547,11 +543,11 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
     @Test
     void only_a_manual_requeue_starts_the_schedule_of_an_entity_of_an_instance_afresh() {
-        ScheduledRetries retries = require(ScheduledRetries.class);
+        Parked retries = store.parked();
         Blocks.Changes parkAgain = new Blocks.Changes(List.of(parkForInstance()), List.of(), List.of());
         Enqueued failure = new Enqueued(List.of(), List.of(), Set.of(), parkAgain, Map.of());
         assertThat(retries.takeDueInstanceEntities(QUEUE, ONCE, 9)).hasSize(1);
-        require(BoundedUnparking.class).unparkOnSchedule(QUEUE, ID, AppendBuilder.asset("a"));
+        store.boundedUnparking().unparkOnSchedule(QUEUE, ID, AppendBuilder.asset("a"));
         assertThat(store.queues().blocks().parked(QUEUE, TENANT, ID, 9)).isEmpty();
         enqueue(failure);
         assertThat(retries.takeDueInstanceEntities(QUEUE, ONCE, 9)).isEmpty();
@@ -563,7 +559,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
     @Test
     void an_early_retry_covers_the_waiting_entities_of_a_partition_and_is_not_counted() {
-        ScheduledRetries retries = require(ScheduledRetries.class);
+        Parked retries = store.parked();
         park("a", 1, 0, true, true);
         park("b", 1, 0, true);
         assertThat(retries.retryNow(queue, 1, false, 1, HOUR)).isZero();
@@ -580,7 +576,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
     @Test
     void unparking_for_an_instance_is_bounded_by_a_time_and_a_number_of_events() {
-        BoundedUnparking unparking = require(BoundedUnparking.class);
+        BoundedUnparking unparking = store.boundedUnparking();
         Block block = parkForInstance();
         Blocks blocks = store.queues().blocks();
         Instant triedAt = blocks.parked(QUEUE, TENANT, ID, 1).get(0).lastTriedAt();
@@ -596,7 +592,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
     @Test
     void a_search_matches_the_tenant_exactly_and_other_texts_in_part() {
-        ParkedSelections selections = require(ParkedSelections.class);
+        Parked selections = store.parked();
         park("a", 1, 0, true);
         park("b", 1, 0, true);
         Position start = new Position(Instant.EPOCH, 0);
@@ -610,7 +606,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
     @Test
     void a_request_covers_only_the_selected_parking_and_versions() {
-        ParkedSelections selections = require(ParkedSelections.class);
+        Parked selections = store.parked();
         park("a", 1, 0, true);
         Instant now = selections.now();
         assertThat(selections.select(queue, null, null, Instant.EPOCH, now)).isEmpty();
@@ -629,10 +625,6 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         assertThat(selections.requestSelected(queue, List.of(part), Action.DISCARD))
                 .isOne();
         assertThat(requests()).containsExactly("DISCARD a 2");
-    }
-
-    private <E> E require(Class<E> type) {
-        return store.extension(type).orElseGet(() -> Assumptions.abort("the store lacks " + type.getSimpleName()));
     }
 
     private List<LogRecord> records(String id) {

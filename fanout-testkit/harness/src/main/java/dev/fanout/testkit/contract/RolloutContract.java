@@ -2,13 +2,12 @@
 package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import dev.fanout.Rebuild;
 import dev.fanout.Settings;
+import dev.fanout.internal.store.Attachments;
+import dev.fanout.internal.store.Attachments.StoredDelay;
 import dev.fanout.internal.store.Declaration;
-import dev.fanout.internal.store.DeclaredDelays;
-import dev.fanout.internal.store.DeclaredDelays.StoredDelay;
 import dev.fanout.internal.store.FilterHistories;
 import dev.fanout.internal.store.FilterHistories.FilterHistory;
 import dev.fanout.internal.store.History;
@@ -21,7 +20,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The contract of {@link FilterHistories} and {@link DeclaredDelays}. */
+/** The contract of {@link FilterHistories} and {@link Attachments}. */
 abstract class RolloutContract<T> extends AttachmentFixture<T> {
 
     private static final String FIRST = "\"first\"";
@@ -180,7 +179,8 @@ abstract class RolloutContract<T> extends AttachmentFixture<T> {
         histories(); // a store without histories may refuse a changed filter
         Declaration.Child search = new Declaration.Child(
                 "search", "assets", SEARCH.kind(), null, Duration.ZERO, filter, true, SEARCH.epoch(), null);
-        store.open(new Declaration(List.of(ASSETS, AUDIT), List.of(search), new TextCodec(), Settings.defaults()));
+        store.lifecycle()
+                .open(new Declaration(List.of(ASSETS, AUDIT), List.of(search), new TextCodec(), Settings.defaults()));
     }
 
     private @Nullable FilterHistory historyOf(String child) {
@@ -188,10 +188,10 @@ abstract class RolloutContract<T> extends AttachmentFixture<T> {
     }
 
     private FilterHistories histories() {
-        return store.extension(FilterHistories.class).orElseGet(() -> abort("the store has no filter histories"));
+        return store.filterHistories();
     }
 
-    private DeclaredDelays delays() {
-        return store.extension(DeclaredDelays.class).orElseGet(() -> abort("the store has no declared delays"));
+    private Attachments delays() {
+        return store.attachments();
     }
 }

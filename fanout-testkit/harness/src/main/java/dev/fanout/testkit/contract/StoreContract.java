@@ -114,15 +114,6 @@ public abstract class StoreContract<T> {
         }
     }
 
-    /** Node versions and table sizes. */
-    @Nested
-    class InspectingSchema extends InspectionContract<T> {
-        @Override
-        Harness<T> newHarness() throws Exception {
-            return harness();
-        }
-    }
-
     /** Idempotency keys. */
     @Nested
     class Deduplicating extends KeyContract<T> {

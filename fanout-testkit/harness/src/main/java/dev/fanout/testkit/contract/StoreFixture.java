@@ -15,7 +15,7 @@ import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Outbox.Placed;
 import dev.fanout.internal.store.Outbox.Publication;
 import dev.fanout.internal.store.Retention;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.time.Instant;
@@ -44,7 +44,7 @@ abstract class StoreFixture<T> {
             StoreRecords.child("table", "assets", "TRANSACTIONAL", true, "00000000000000a2");
 
     Harness<T> harness;
-    Store<T> store;
+    Storage<T> store;
     Layout layout;
 
     private final ExecutorService threads = Executors.newCachedThreadPool(task -> {
@@ -59,7 +59,7 @@ abstract class StoreFixture<T> {
     void open() throws Exception {
         harness = newHarness();
         store = harness.connect();
-        layout = store.open(declaration(Settings.defaults()));
+        layout = store.lifecycle().open(declaration(Settings.defaults()));
     }
 
     @AfterEach
@@ -73,9 +73,9 @@ abstract class StoreFixture<T> {
     }
 
     /** Opens a store for another node on the same database. */
-    Store<T> anotherNode() throws Exception {
-        Store<T> other = harness.connect();
-        other.open(declaration(Settings.defaults()));
+    Storage<T> anotherNode() throws Exception {
+        Storage<T> other = harness.connect();
+        other.lifecycle().open(declaration(Settings.defaults()));
         return other;
     }
 

@@ -37,7 +37,7 @@ abstract class TenantContract<T> extends StoreFixture<T> {
 
     @BeforeEach
     void begin() {
-        layout = store.open(declaring(ORDERS));
+        layout = store.lifecycle().open(declaring(ORDERS));
         lane = takeFree();
     }
 
@@ -89,7 +89,7 @@ abstract class TenantContract<T> extends StoreFixture<T> {
     @Test
     void only_streams_partitioned_by_tenant_assign_numbers_and_each_has_its_own() throws Exception {
         append("acme", 1);
-        layout = store.open(declaring(ORDERS, CALLS));
+        layout = store.lifecycle().open(declaring(ORDERS, CALLS));
         lane = takeFree();
         StreamPartition calls =
                 new StreamPartition(layout.stream("calls").orElseThrow().no(), 0);
@@ -169,7 +169,7 @@ abstract class TenantContract<T> extends StoreFixture<T> {
     @Test
     void a_relay_that_began_before_its_lane_gave_numbers_publishes_nothing_more() throws Exception {
         placed(new PollBuilder(lane));
-        anotherNode().open(declaring(CALLS));
+        anotherNode().lifecycle().open(declaring(CALLS));
         append("acme", 1);
 
         assertThatThrownBy(() -> placed(new PollBuilder(lane))).isInstanceOf(FencedException.class);
@@ -180,7 +180,7 @@ abstract class TenantContract<T> extends StoreFixture<T> {
 
     @Test
     void a_relay_continues_when_a_stream_is_stored_again_or_assigns_no_numbers() throws Exception {
-        anotherNode().open(declaring(ORDERS, StreamSpec.named("plain")));
+        anotherNode().lifecycle().open(declaring(ORDERS, StreamSpec.named("plain")));
         append("acme", 1);
         assertThat(placed(new PollBuilder(lane))).hasSize(1);
     }

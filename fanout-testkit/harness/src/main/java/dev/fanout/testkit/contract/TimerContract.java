@@ -2,7 +2,6 @@
 package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Status;
@@ -15,7 +14,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@link Timers}. */
@@ -24,15 +22,6 @@ abstract class TimerContract<T> extends StoreFixture<T> {
     private static final Duration HOUR = Duration.ofHours(1);
 
     private final List<String> fired = new ArrayList<>();
-
-    @BeforeEach
-    void requireTimers() throws Exception {
-        T tx = harness.begin();
-        boolean supported =
-                Timers.of(store).filter(timers -> timers.accepts(tx)).isPresent();
-        harness.rollback(tx);
-        assumeTrue(supported, "the store has no timers");
-    }
 
     @Test
     void only_a_due_timer_fires_and_only_once() throws Exception {
@@ -148,7 +137,7 @@ abstract class TimerContract<T> extends StoreFixture<T> {
     }
 
     private Timers<T> timers() {
-        return Timers.of(store).orElseThrow();
+        return store.timers();
     }
 
     private static Timers.Key key(String name) {

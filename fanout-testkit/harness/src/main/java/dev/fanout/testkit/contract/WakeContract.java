@@ -8,7 +8,7 @@ import dev.fanout.WakeMode;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.Notifications.Awaited;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
@@ -27,7 +27,7 @@ abstract class WakeContract<T> extends StoreFixture<T> {
     private static final String APPENDED = "appended " + PollBuilder.LANE;
 
     private final RecordingListener listener = new RecordingListener();
-    private Store<T> other;
+    private Storage<T> other;
     private Lease fence;
 
     @BeforeEach
@@ -184,8 +184,8 @@ abstract class WakeContract<T> extends StoreFixture<T> {
     @Test
     void always_wakes_a_lane_that_is_held() throws Exception {
         hold();
-        Store<T> loud = harness.connect();
-        loud.open(declaration(Settings.defaults().wakeMode(WakeMode.ALWAYS)));
+        Storage<T> loud = harness.connect();
+        loud.lifecycle().open(declaration(Settings.defaults().wakeMode(WakeMode.ALWAYS)));
         T tx = harness.begin();
         loud.appends()
                 .append(
@@ -197,8 +197,8 @@ abstract class WakeContract<T> extends StoreFixture<T> {
 
     @Test
     void never_does_not_wake_a_lane_that_is_free() throws Exception {
-        Store<T> quiet = harness.connect();
-        quiet.open(declaration(Settings.defaults().wakeMode(WakeMode.NEVER)));
+        Storage<T> quiet = harness.connect();
+        quiet.lifecycle().open(declaration(Settings.defaults().wakeMode(WakeMode.NEVER)));
         T tx = harness.begin();
         quiet.appends()
                 .append(

@@ -16,6 +16,7 @@ import dev.fanout.Status;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.internal.store.Cursors.Blocked;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -248,13 +249,13 @@ final class AttemptLimitPhase {
         Replica(CoroutineProcess process) {
             this.process = process;
             this.store = database.connect(process);
-            this.fanout =
-                    Fanout.builder(new ParkingObserver(store, this::stored))
-                            .codec(new IntegerCodec())
-                            .listener(this)
-                            .stream("orders", stream -> stream.entities("order").partitions(partitions))
-                            .child(CHILD, this::declare)
-                            .build();
+            this.fanout = Fanout.builder(ParkingObserver.around(Storage.of(store), this::stored)
+                            .asStore())
+                    .codec(new IntegerCodec())
+                    .listener(this)
+                    .stream("orders", stream -> stream.entities("order").partitions(partitions))
+                    .child(CHILD, this::declare)
+                    .build();
         }
 
         private ChildSpec<MemoryTransaction> declare(ChildSpec<MemoryTransaction> child) {

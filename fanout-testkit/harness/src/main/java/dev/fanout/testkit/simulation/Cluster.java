@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,12 +13,12 @@ import java.util.function.UnaryOperator;
 final class Cluster {
 
     private final SimulationContext context;
-    private final UnaryOperator<Store<MemoryTransaction>> storeDecorator;
+    private final UnaryOperator<Storage<MemoryTransaction>> storeDecorator;
     private final Node appendOnlyNode;
     private final List<Node> nodes = new ArrayList<>();
     private int started;
 
-    Cluster(SimulationContext context, UnaryOperator<Store<MemoryTransaction>> storeDecorator) {
+    Cluster(SimulationContext context, UnaryOperator<Storage<MemoryTransaction>> storeDecorator) {
         this.context = context;
         this.storeDecorator = storeDecorator;
         this.appendOnlyNode = new Node(context, "api", context.options().lease(), allChildren(), storeDecorator);
@@ -73,7 +73,7 @@ final class Cluster {
 
     /** Checks that a closed node left nothing behind. A lease that names a removed node counts as free. */
     private void checkNothingRemains(Node node) {
-        context.database().connect(appendOnlyNode.process()).leases().survey().nodes().stream()
+        Storage.of(context.database().connect(appendOnlyNode.process())).leases().survey().nodes().stream()
                 // a node whose join response was lost does not know of that registration
                 .filter(member -> member.name().equals(node.toString()) && member.heartbeat() > 0)
                 .forEach(member ->

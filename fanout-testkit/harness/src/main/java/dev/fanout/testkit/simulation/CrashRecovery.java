@@ -4,7 +4,7 @@ package dev.fanout.testkit.simulation;
 import dev.fanout.internal.store.Cursors.Cursor;
 import dev.fanout.internal.store.Cursors.Gate;
 import dev.fanout.internal.store.LogRecord;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.simulation.AttachmentModel.CommittedEffect;
@@ -26,13 +26,13 @@ import java.util.stream.Collectors;
  */
 final class CrashRecovery {
 
-    private final Store<MemoryTransaction> store;
+    private final Storage<MemoryTransaction> store;
     private final ViolationReporter violations;
     private final PendingPublications pending;
     private final OrderChecker order;
 
     CrashRecovery(
-            Store<MemoryTransaction> store,
+            Storage<MemoryTransaction> store,
             ViolationReporter violations,
             PendingPublications pending,
             OrderChecker order) {

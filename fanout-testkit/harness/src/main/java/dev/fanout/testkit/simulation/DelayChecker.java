@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
-import dev.fanout.internal.store.DeclaredDelays;
+import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.simulation.AttachmentModel.PartitionModel;
 import dev.fanout.testkit.simulation.PartitionLog.Entry;
 import java.time.Duration;
@@ -12,7 +12,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /** Checks that no rollout shortens a delay that a live node declares, and that each owner keeps the stored delay. */
 final class DelayChecker {
@@ -40,13 +39,11 @@ final class DelayChecker {
         return declaredByNode.getOrDefault(node, Duration.ZERO);
     }
 
-    static Optional<Duration> stored(Store<?> store) {
-        return store.extension(DeclaredDelays.class)
-                .flatMap(delays -> delays.storedDelay(CHILD))
-                .map(DeclaredDelays.StoredDelay::delay);
+    static Optional<Duration> stored(Storage<?> store) {
+        return store.attachments().storedDelay(CHILD).map(Attachments.StoredDelay::delay);
     }
 
-    void taken(Lease lease, Store<?> store) {
+    void taken(Lease lease, Storage<?> store) {
         if (lease.resource().startsWith(LEASES)) {
             stored(store).ifPresent(delay -> storedByLease.put(lease, delay));
         }
@@ -68,23 +65,11 @@ final class DelayChecker {
         }
     }
 
-    /** Wraps a node's store operations, and compares each shortened delay with the nodes that it had seen alive. */
-    DeclaredDelays checked(DeclaredDelays delays, Supplier<List<Leases.Node>> alive) {
-        return new DeclaredDelays() {
-            @Override
-            public Optional<StoredDelay> storedDelay(String child) {
-                return delays.storedDelay(child);
-            }
-
-            @Override
-            public boolean adoptDelay(String child, Duration expected, Duration declared) {
-                boolean adopted = delays.adoptDelay(child, expected, declared);
-                if (adopted && declared.compareTo(expected) < 0) {
-                    alive.get().forEach(node -> checkShortened(node, declared));
-                }
-                return adopted;
-            }
-        };
+    /** Compares a delay that a node has shortened with the nodes that it had seen alive. */
+    void adopted(Duration expected, Duration declared, List<Leases.Node> alive) {
+        if (declared.compareTo(expected) < 0) {
+            alive.forEach(node -> checkShortened(node, declared));
+        }
     }
 
     private void checkShortened(Leases.Node node, Duration delay) {

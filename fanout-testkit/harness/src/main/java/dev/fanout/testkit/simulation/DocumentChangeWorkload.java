@@ -68,7 +68,7 @@ final class DocumentChangeWorkload implements FeatureWorkload {
     }
 
     private static DocumentChangeRows rows(Node node) {
-        return node.store().extension(DocumentChangeRows.class).orElseThrow();
+        return (DocumentChangeRows) node.store().pendingChanges();
     }
 
     /** Nodes that poll hourly need a notification. The others must find the remaining changes without one. */

@@ -8,7 +8,7 @@ import dev.fanout.FanoutBuilder;
 import dev.fanout.Queue;
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,7 +67,7 @@ interface FeatureWorkload {
     default void itemReceived(Node node, Queue.Item item) {}
 
     /** Decorates a new node's store, below the fault injection. */
-    default Store<MemoryTransaction> observe(Store<MemoryTransaction> store) {
+    default Storage<MemoryTransaction> observe(Storage<MemoryTransaction> store) {
         return store;
     }
 

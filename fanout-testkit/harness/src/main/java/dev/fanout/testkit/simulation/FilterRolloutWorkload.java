@@ -112,7 +112,7 @@ final class FilterRolloutWorkload implements FeatureWorkload {
 
     private boolean isWaiting() {
         var store = Objects.requireNonNull(cluster).appendOnlyNode().store();
-        FilterHistories histories = store.extension(FilterHistories.class).orElseThrow();
+        FilterHistories histories = store.filterHistories();
         return store.leases()
                 .survey()
                 .layout()

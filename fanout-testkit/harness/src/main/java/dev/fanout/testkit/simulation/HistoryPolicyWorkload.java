@@ -3,11 +3,11 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.EntityRef;
 import dev.fanout.HistoryPolicy;
-import dev.fanout.internal.store.HistoryPolicies;
-import dev.fanout.internal.store.HistoryPolicies.Rule;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.History.Rule;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases.Held;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.simulation.PartitionLog.Entry;
 import java.time.Duration;
 import java.time.Instant;
@@ -102,9 +102,9 @@ final class HistoryPolicyWorkload implements FeatureWorkload {
         });
     }
 
-    private void prune(Store<?> store, String stream) {
+    private void prune(Storage<?> store, String stream) {
         int no = context.model().logModel.streamNo(stream);
-        HistoryPolicies policies = HistoryPolicies.of(store).orElseThrow();
+        History policies = store.history();
         HistoryPolicy policy = policies.policies().getOrDefault(no, HistoryPolicy.all());
         Instant now = context.clock().instant();
         Rule rule = policy.window().isPresent()
@@ -130,9 +130,9 @@ final class HistoryPolicyWorkload implements FeatureWorkload {
         boolean pruned = log.entities().stream()
                 .flatMap(entity -> log.entriesOf(entity).stream())
                 .anyMatch(entry -> context.isPruned(entry.entity(), entry.version()));
-        Store<?> store = Objects.requireNonNull(cluster).appendOnlyNode().store();
+        Storage<?> store = Objects.requireNonNull(cluster).appendOnlyNode().store();
         boolean recorded = store.history().pruned().containsKey(no)
-                || HistoryPolicies.of(store).orElseThrow().compacted().containsKey(no);
+                || store.history().compacted().containsKey(no);
         if (pruned && !recorded) {
             context.violated(Invariant.HISTORY, "stream " + stream + " was pruned without a record");
         }

@@ -6,12 +6,11 @@ import static dev.fanout.testkit.simulation.SlowHandlerSetup.CHILD;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.internal.store.Claims;
-import dev.fanout.internal.store.InstanceProbes;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.LogRecord;
-import dev.fanout.internal.store.SelectiveClaims;
+import dev.fanout.testkit.internal.Parts;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -50,30 +49,33 @@ final class LateCallChecker {
     }
 
     /** Records a successful call of a method of {@link Leases} or {@link Claims}. */
-    void returned(SlowHandlerNode node, String method, Object[] arguments, Object result) {
-        switch (method) {
+    void returned(SlowHandlerNode node, Parts.Call call, Object result) {
+        switch (call.name()) {
             case "join", "beat" -> heartbeats.put(node, now.getAsLong());
             case "survey" -> layouts.put(node, ((Leases.Survey) result).layout());
             case "take" -> ((Optional<?>) result).ifPresent(lease -> owners.put(((Lease) lease).resource(), node));
-            case "release" -> owners.remove(((Lease) arguments[0]).resource(), node);
-            case "claim", "claimPlain" ->
-                leased(node, result instanceof SelectiveClaims.Claimed claimed ? claimed.claims() : result, List.of());
-            case "claimInBulk" -> leased(node, ((InstanceProbes.BulkClaim) result).claims(), List.of());
+            case "release" -> owners.remove(call.<Lease>argument(0).resource(), node);
+            case "claim" ->
+                leased(node, result instanceof Claims.Claimed claimed ? claimed.claims() : result, List.of());
+            case "claimInBulk" -> leased(node, ((Claims.BulkClaim) result).claims(), List.of());
             case "claimNext" -> {
-                InstanceProbes.NextClaim next = (InstanceProbes.NextClaim) result;
+                Claims.NextClaim next = (Claims.NextClaim) result;
                 leased(node, next.claims(), List.of());
-                returned(node, "events", arguments, next.events());
+                read(next.events());
             }
             case "hold" -> {
-                if (((Claims.Holding) arguments[1]).inFlight()) {
-                    leased(node, arguments[0], (List<?>) result);
+                if (call.<Claims.Holding>argument(1).inFlight()) {
+                    leased(node, call.argument(0), (List<?>) result);
                 }
             }
-            case "events" ->
-                elements(result, LogRecord.class)
-                        .forEach(record -> entityNos.put(record.event().entity(), record.entityNo()));
+            case "events" -> read(result);
             default -> {}
         }
+    }
+
+    private void read(Object records) {
+        elements(records, LogRecord.class)
+                .forEach(record -> entityNos.put(record.event().entity(), record.entityNo()));
     }
 
     private void leased(SlowHandlerNode node, Object claims, List<?> lost) {

@@ -6,7 +6,7 @@ import dev.fanout.ChildSpec.Kind;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.internal.bridge.CallGrouping;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.util.List;
 
@@ -34,8 +34,8 @@ record ListWorkload(SimulationContext context, ListCalls lists) implements Featu
     }
 
     @Override
-    public Store<MemoryTransaction> observe(Store<MemoryTransaction> store) {
-        return new ParkingObserver(
+    public Storage<MemoryTransaction> observe(Storage<MemoryTransaction> store) {
+        return ParkingObserver.around(
                 store,
                 parked -> parked.stream()
                         .filter(failure -> failure.cause().contains(ListCalls.SEVERAL))

@@ -16,7 +16,7 @@ import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Log;
 import dev.fanout.internal.store.LogRecord;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -100,7 +100,7 @@ final class Model {
     // Engine writes
 
     /** Streams or children were declared, attached, detached, paused or resumed. */
-    void changed(Store<?> store, Layout layout) {
+    void changed(Storage<?> store, Layout layout) {
         for (Layout.Stream stream : layout.streams()) {
             logModel.declared(stream);
         }
@@ -117,7 +117,7 @@ final class Model {
                 .forEach(this::end);
     }
 
-    private void changed(Layout.Attachment attachment, Store<?> store, Layout layout) {
+    private void changed(Layout.Attachment attachment, Storage<?> store, Layout layout) {
         AttachmentModel known = attached.get(attachment.no());
         if (known == null) {
             begin(attachment, store, layout);
@@ -141,14 +141,14 @@ final class Model {
         }
     }
 
-    private static boolean isCancelled(Child child, Store<?> store) {
+    private static boolean isCancelled(Child child, Storage<?> store) {
         return store.history()
                 .latest(child.name())
                 .filter(rebuild -> rebuild.state() == Rebuild.State.CANCELLED)
                 .isPresent();
     }
 
-    private void begin(Layout.Attachment attachment, Store<?> store, Layout layout) {
+    private void begin(Layout.Attachment attachment, Storage<?> store, Layout layout) {
         Optional<Layout.Rebuilding> rebuilding = layout.rebuilds().stream()
                 .filter(rebuild -> rebuild.attachment() == attachment.no())
                 .findFirst();
@@ -295,7 +295,7 @@ final class Model {
     }
 
     /** Checks and records a committed checkpoint. */
-    void advanced(Checkpoint checkpoint, Store<?> store) {
+    void advanced(Checkpoint checkpoint, Storage<?> store) {
         leaseModel.wrote(checkpoint.lease());
         AttachmentModel owner = attached.get(checkpoint.attachment().no());
         if (owner == null) {
@@ -381,7 +381,7 @@ final class Model {
     }
 
     /** Reconciles the model with the database after a crash and restart. */
-    void crashed(Store<MemoryTransaction> store) {
+    void crashed(Storage<MemoryTransaction> store) {
         changed(store, store.leases().survey().layout());
         CrashRecovery recovery = new CrashRecovery(store, violations, pending, order);
         recovery.restoreLeases(leaseModel);
@@ -459,7 +459,7 @@ final class Model {
     }
 
     /** Checks that the sweep has kept the cursors in use. */
-    void checkCursors(Store<?> store) {
+    void checkCursors(Storage<?> store) {
         for (AttachmentModel attachmentModel : current()) {
             for (Map.Entry<Integer, PartitionModel> partitionModel :
                     attachmentModel.partitions().entrySet()) {

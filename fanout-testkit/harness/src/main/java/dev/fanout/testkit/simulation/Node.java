@@ -7,7 +7,7 @@ import dev.fanout.FanoutBuilder;
 import dev.fanout.Filter;
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
@@ -22,7 +22,7 @@ final class Node {
     private final VirtualProcess process;
     private final MemoryStore raw;
     private final RecordingStore recordingStore;
-    private final UnreliableStore engineStore;
+    private final Storage<MemoryTransaction> engineStore;
     private final Connection connection;
     private final UnreliableNotifications wakes;
     private final List<Child> children;
@@ -34,20 +34,20 @@ final class Node {
             String name,
             Duration lease,
             List<Child> children,
-            UnaryOperator<Store<MemoryTransaction>> storeDecorator) {
+            UnaryOperator<Storage<MemoryTransaction>> storeDecorator) {
         this.context = context;
         this.children = children;
         this.process = context.newProcess(name);
         this.raw = context.database().connect(process);
-        Store<MemoryTransaction> observed = storeDecorator.apply(raw);
+        Storage<MemoryTransaction> observed = storeDecorator.apply(Storage.of(raw));
         for (FeatureWorkload workload : context.workloads()) {
             observed = workload.observe(observed);
         }
         this.recordingStore = new RecordingStore(observed, context.model(), context::now);
         this.connection = new Connection(context, process);
         this.wakes = new UnreliableNotifications(context, process, raw);
-        this.engineStore = new UnreliableStore(recordingStore, connection, wakes, context.queueChecker());
-        FanoutBuilder<MemoryTransaction> builder = Fanout.builder(engineStore)
+        this.engineStore = UnreliableStore.around(recordingStore, connection, wakes, context.queueChecker());
+        FanoutBuilder<MemoryTransaction> builder = Fanout.builder(engineStore.asStore())
                 .nodeName(name)
                 .codec(new IntegerCodec())
                 .settings(settings(lease));
@@ -135,12 +135,12 @@ final class Node {
     }
 
     /** Returns the store without fault injection. */
-    Store<MemoryTransaction> store() {
-        return raw;
+    Storage<MemoryTransaction> store() {
+        return Storage.of(raw);
     }
 
     /** Returns the store that the engine uses, with fault injection. */
-    Store<MemoryTransaction> engineStore() {
+    Storage<MemoryTransaction> engineStore() {
         return engineStore;
     }
 

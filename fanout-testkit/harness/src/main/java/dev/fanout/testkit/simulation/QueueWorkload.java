@@ -11,7 +11,7 @@ import dev.fanout.Queue.Depth;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Parked.Action;
 import dev.fanout.internal.store.Queues.Registration;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.HashMap;
@@ -41,11 +41,11 @@ final class QueueWorkload {
     private static final int SMALL_DEPTH_LIMIT = 3;
 
     private final SimulationContext context;
-    private final Store<MemoryTransaction> store;
+    private final Storage<MemoryTransaction> store;
     private final Map<Long, InstanceSpec> instances = new TreeMap<>();
 
     /** Uses a store without fault injection. */
-    QueueWorkload(SimulationContext context, Store<MemoryTransaction> store) {
+    QueueWorkload(SimulationContext context, Storage<MemoryTransaction> store) {
         this.context = context;
         this.store = store;
     }

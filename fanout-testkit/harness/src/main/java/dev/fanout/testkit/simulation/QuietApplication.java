@@ -10,14 +10,9 @@ import dev.fanout.Inspectable;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
-import dev.fanout.internal.store.Appends;
-import dev.fanout.internal.store.Cursors;
-import dev.fanout.internal.store.Frontier;
-import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Outbox;
-import dev.fanout.internal.store.Store;
-import dev.fanout.internal.store.StreamPartition;
-import dev.fanout.testkit.internal.ForwardingStore;
+import dev.fanout.internal.store.Storage;
+import dev.fanout.testkit.internal.Parts;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
@@ -26,7 +21,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -82,29 +76,12 @@ final class QuietApplication implements Projection, Inspectable<Projection> {
 
     /** Returns a process without declarations, such as the command line. */
     FanoutBuilder<MemoryTransaction> process() {
-        Store<MemoryTransaction> store = database.connect(time.another());
-        return Fanout.builder(new ForwardingStore<MemoryTransaction>(store) {
-                    @Override
-                    public void resetProjection(Appends.Work<MemoryTransaction, ?> reset) throws Exception {
-                        store.resetProjection(reset);
-                    }
-
-                    @Override
-                    public Appends<MemoryTransaction> appends() {
-                        return store.appends();
-                    }
-
-                    @Override
-                    public Cursors<MemoryTransaction> cursors() {
-                        return store.cursors();
-                    }
-
-                    @Override
-                    public Outbox outbox() {
-                        return new FaultyOutbox(store.outbox());
-                    }
-                })
-                .codec(new IntegerCodec());
+        Storage<MemoryTransaction> store = Storage.of(database.connect(time.another()));
+        Storage<MemoryTransaction> failing = Parts.intercept(store, Outbox.class, "publish", publish -> {
+            call(Call.PUBLISH);
+            return publish.proceed();
+        });
+        return Fanout.builder(failing.asStore()).codec(new IntegerCodec());
     }
 
     FanoutBuilder<MemoryTransaction> node(boolean queue, Duration... schedule) {
@@ -166,34 +143,5 @@ final class QuietApplication implements Projection, Inspectable<Projection> {
     @Override
     public Optional<?> read(int generation, EntityRef entity) {
         return Optional.of(call(Call.READ));
-    }
-
-    private final class FaultyOutbox implements Outbox {
-        private final Outbox outbox;
-
-        FaultyOutbox(Outbox outbox) {
-            this.outbox = outbox;
-        }
-
-        @Override
-        public Publication publish(Request request) {
-            call(Call.PUBLISH);
-            return outbox.publish(request);
-        }
-
-        @Override
-        public Frontier frontier(int lane) {
-            return outbox.frontier(lane);
-        }
-
-        @Override
-        public void keep(Lease lease, int lane, Frontier frontier, Map<StreamPartition, Long> tails) {
-            outbox.keep(lease, lane, frontier, tails);
-        }
-
-        @Override
-        public long waiting(int lane) {
-            return outbox.waiting(lane);
-        }
     }
 }

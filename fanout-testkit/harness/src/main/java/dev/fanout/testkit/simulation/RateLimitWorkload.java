@@ -151,7 +151,7 @@ final class RateLimitWorkload implements FeatureWorkload {
 
     @Override
     public void stop() {
-        RateLimitRecords records = RateLimitRecords.of(nodes.get(0).store()).orElseThrow();
+        RateLimitRecords records = nodes.get(0).store().rateLimits();
         for (Child child : List.of(limited, Child.QUEUE)) {
             records.put(target(child), RateLimitRecords.Source.OPERATOR, Rate.perSecond(100_000));
         }

@@ -7,7 +7,7 @@ import dev.fanout.Rebuilds.Option;
 import dev.fanout.internal.problem.IncompleteRebuilds;
 import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.History;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.simulation.AttachmentModel.EntityModel;
 import dev.fanout.testkit.simulation.AttachmentModel.PartitionModel;
@@ -151,7 +151,7 @@ final class RebuildWorkload {
 
     /** After a window, a rebuild needs the operator's consent. Otherwise it needs a report. */
     private boolean isKnownIncomplete(AttachmentModel attached) {
-        Store<?> store = cluster.appendOnlyNode().store();
+        Storage<?> store = cluster.appendOnlyNode().store();
         String subject = IncompleteRebuilds.subject(attached.child.name(), attached.attachment.generation());
         // A window can pass a stalled start, or precede the restart after a late reset. The status shows its cutoff.
         boolean unchecked = context.occurrences(Fault.STALLS) > 0;

@@ -6,9 +6,9 @@ import dev.fanout.EntityRef;
 import dev.fanout.internal.store.Appends.EntityAppend;
 import dev.fanout.internal.store.Appends.NewEvent;
 import dev.fanout.internal.store.Erasures;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
+import dev.fanout.testkit.internal.Parts;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,14 +17,22 @@ import java.util.Set;
 import java.util.UUID;
 
 /** Reports each committed erasure to the model, even if its response is then lost. */
-record RecordingErasures(Store<MemoryTransaction> store, SimulationContext context) implements Erasures {
+record RecordingErasures(Storage<MemoryTransaction> store, SimulationContext context) implements Parts.Interceptor {
 
     @Override
-    public Batch erase(List<EntityRef> entities) {
+    public Object intercept(Parts.Call call) {
+        return switch (call.name()) {
+            case "erase" -> erase(call.argument(0));
+            case "entities" -> entities(call.argument(0), call.argument(1), call.argument(2));
+            default -> call.proceed();
+        };
+    }
+
+    private Erasures.Batch erase(List<EntityRef> entities) {
         EntityRef entity = entities.get(0);
         long before = store.history().readEntity(entity, 0, 1, 1).latestVersion();
         requireUnlocked(entity);
-        Batch batch = store.erasures().erase(List.of(entity));
+        Erasures.Batch batch = store.erasures().erase(List.of(entity));
         if (!context.model().erasures.covers(entity, before)) {
             Appended.Id tombstone = new Appended.Id(
                     store.log().event(entity, before + 1).orElseThrow().id(), before + 1);
@@ -48,24 +56,8 @@ record RecordingErasures(Store<MemoryTransaction> store, SimulationContext conte
         }
     }
 
-    @Override
-    public long clearCauses(Duration grace, int limit) {
-        return store.erasures().clearCauses(grace, limit);
-    }
-
-    @Override
-    public void removeEmptyGroups(String tenant) {
-        store.erasures().removeEmptyGroups(tenant);
-    }
-
-    @Override
-    public long count(String tenant) {
-        return store.erasures().count(tenant);
-    }
-
     /** Omits the entities that other workloads own. */
-    @Override
-    public List<EntityRef> entities(String tenant, Optional<EntityRef> after, int limit) {
+    private List<EntityRef> entities(String tenant, Optional<EntityRef> after, int limit) {
         return store.erasures().entities(tenant, after, Integer.MAX_VALUE).stream()
                 .filter(entity ->
                         entity.id().matches("e\\d+") && Set.of("asset", "order").contains(entity.type()))

@@ -3,33 +3,30 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
-import dev.fanout.internal.store.Appends;
 import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.Cursors;
-import dev.fanout.internal.store.Declaration;
-import dev.fanout.internal.store.DeclaredDelays;
-import dev.fanout.internal.store.Frontier;
+import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Lifecycle;
 import dev.fanout.internal.store.Outbox;
 import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Repartitioning;
 import dev.fanout.internal.store.Retention;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
-import dev.fanout.testkit.internal.ForwardingStore;
+import dev.fanout.testkit.internal.Parts;
+import dev.fanout.testkit.internal.Parts.Call;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.simulation.PartitionLog.Entry;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -37,9 +34,9 @@ import org.jspecify.annotations.Nullable;
  * Wraps a node's store and immediately reports each committed write to the model. Runs below the fault injection, so it
  * also sees commits whose responses the engine never receives.
  */
-final class RecordingStore extends ForwardingStore<MemoryTransaction> {
+final class RecordingStore {
 
-    private final Store<MemoryTransaction> store;
+    private final Storage<MemoryTransaction> store;
     private final Model model;
     private final LongSupplier now;
     private final Map<String, Ownership> ownerships = new HashMap<>();
@@ -55,8 +52,7 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
     /** The lease and attachment under which this node processes a partition. */
     record Ownership(Lease lease, @Nullable AttachmentModel attachmentModel) {}
 
-    RecordingStore(Store<MemoryTransaction> store, Model model, LongSupplier now) {
-        super(store);
+    RecordingStore(Storage<MemoryTransaction> store, Model model, LongSupplier now) {
         this.store = store;
         this.model = model;
         this.now = now;
@@ -107,31 +103,24 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
         return staged.computeIfAbsent(tx, begun -> new ArrayList<>());
     }
 
-    @Override
-    public Layout open(Declaration declaration) {
-        Layout opened = store.open(declaration);
+    /** Returns the store whose writes the model sees. */
+    Storage<MemoryTransaction> storage() {
+        Storage<MemoryTransaction> recorded = Parts.intercept(store, Lifecycle.class, "open", this::open);
+        recorded = Parts.intercept(recorded, Outbox.class, this::outbox);
+        recorded = Parts.intercept(recorded, Cursors.class, this::cursors);
+        recorded = Parts.intercept(recorded, Attachments.class, this::attachments);
+        recorded = Parts.intercept(recorded, Parked.class, "request", this::request);
+        recorded = Parts.intercept(recorded, Retention.class, "remove", this::remove);
+        recorded = Parts.intercept(recorded, Repartitioning.class, this::repartitioning);
+        recorded = Parts.intercept(recorded, History.class, this::history);
+        return Parts.intercept(recorded, Leases.class, this::leases);
+    }
+
+    private Layout open(Call call) {
+        Layout opened = call.proceed();
         model.changed(store, opened);
         onOpened.run();
         return opened;
-    }
-
-    @Override
-    public void resetProjection(Appends.Work<MemoryTransaction, ?> reset) throws Exception {
-        store.resetProjection(reset);
-    }
-
-    @Override
-    public Appends<MemoryTransaction> appends() {
-        return store.appends();
-    }
-
-    @Override
-    public <E> Optional<E> extension(Class<E> type) {
-        if (type == DeclaredDelays.class) {
-            return store.extension(DeclaredDelays.class)
-                    .map(delays -> type.cast(model.delays.checked(delays, this::liveNodes)));
-        }
-        return store.extension(type);
     }
 
     /** Returns the nodes that were alive at this node's last survey. */
@@ -141,164 +130,62 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
                 .toList();
     }
 
-    @Override
-    public Outbox outbox() {
-        return new RecordingOutbox(store.outbox());
-    }
-
-    @Override
-    public Cursors<MemoryTransaction> cursors() {
-        return new RecordingCursors(store.cursors());
-    }
-
-    @Override
-    public Attachments attachments() {
-        return new RecordingAttachments(store.attachments());
-    }
-
-    @Override
-    public Parked parked() {
-        return new RecordingParked(store.parked(), model);
-    }
-
-    @Override
-    public Retention retention() {
-        return new RecordingRetention(store.retention());
-    }
-
-    @Override
-    public Repartitioning repartitioning() {
-        return new Repartitioning() {
-            @Override
-            public boolean repartition(String stream, int partitions) {
-                boolean done = store.repartitioning().repartition(stream, partitions);
-                changed();
-                return done;
-            }
-
-            @Override
-            public boolean pass(Layout.Attachment attachment, int set) {
-                boolean passed = store.repartitioning().pass(attachment, set);
-                if (passed) {
-                    model.passed(attachment, set);
-                }
-                return passed;
-            }
-
-            @Override
-            public boolean handOverParked(
-                    Lease lease, Layout.Attachment attachment, int set, int partition, Set<Long> busy) {
-                return store.repartitioning().handOverParked(lease, attachment, set, partition, busy);
-            }
-        };
-    }
-
-    @Override
-    public Leases leases() {
-        return new RecordingLeases(store.leases());
-    }
-
-    private final class RecordingOutbox implements Outbox {
-        private final Outbox outbox;
-
-        RecordingOutbox(Outbox outbox) {
-            this.outbox = outbox;
-        }
-
-        @Override
-        public Publication publish(Outbox.Request request) {
-            Publication publication = outbox.publish(request);
-            Collection<StreamPartition> partitions =
-                    publication.placed().stream().map(Placed::at).distinct().toList();
+    private Object outbox(Call call) {
+        Object result = call.proceed();
+        if (result instanceof Outbox.Publication publication) {
+            Collection<StreamPartition> partitions = publication.placed().stream()
+                    .map(Outbox.Placed::at)
+                    .distinct()
+                    .toList();
             if (!partitions.isEmpty()) {
-                model.published(request.lease(), partitions, store.log());
+                model.published(call.<Outbox.Request>argument(0).lease(), partitions, store.log());
             }
-            return publication;
+        } else if (call.name().equals("keep")) {
+            model.leaseModel.wrote(call.argument(0));
         }
-
-        @Override
-        public Frontier frontier(int lane) {
-            return outbox.frontier(lane);
-        }
-
-        @Override
-        public void keep(Lease lease, int lane, Frontier frontier, Map<StreamPartition, Long> tails) {
-            outbox.keep(lease, lane, frontier, tails);
-            model.leaseModel.wrote(lease);
-        }
-
-        @Override
-        public long waiting(int lane) {
-            return outbox.waiting(lane);
-        }
+        return result;
     }
 
-    private final class RecordingCursors implements Cursors<MemoryTransaction> {
-        private final Cursors<MemoryTransaction> cursors;
-
-        RecordingCursors(Cursors<MemoryTransaction> cursors) {
-            this.cursors = cursors;
-        }
-
-        @Override
-        public Cursor cursor(Layout.Attachment attachment, int partition) {
-            return cursors.cursor(attachment, partition);
-        }
-
-        @Override
-        public long gateBound(Layout.Attachment attachment) {
-            return cursors.gateBound(attachment);
-        }
-
-        @Override
-        public Map<Long, Gate> gates(Layout.Attachment attachment, Collection<Long> entities) {
-            return cursors.gates(attachment, entities);
-        }
-
-        @Override
-        public Earlier earlier(Layout.Attachment attachment, int partition, Collection<Long> entities) {
-            return cursors.earlier(attachment, partition, entities);
-        }
-
-        @Override
-        public void delivered(Layout.Attachment attachment, Map<Long, Long> versions) {
-            cursors.delivered(attachment, versions);
-            model.reportedLate(attachment, versions);
-        }
-
-        @Override
-        public void advance(Checkpoint advance) {
-            try {
-                cursors.advance(advance);
-            } catch (FanoutException refused) {
-                model.checkpointRejected(advance);
-                throw refused;
+    private @Nullable Object cursors(Call call) throws Exception {
+        if (call.name().equals("advance")) {
+            if (call.argument(0) instanceof Cursors.Checkpoint checkpoint) {
+                advance(checkpoint);
+                return null;
             }
-            model.advanced(advance, store);
+            return deliver(call.argument(0), call.argument(1));
         }
+        Object result = call.proceed();
+        if (call.name().equals("delivered")) {
+            model.reportedLate(call.argument(0), call.argument(1));
+        }
+        return result;
+    }
 
-        @Override
-        public boolean advance(String child, Delivery<MemoryTransaction> delivery) throws Exception {
-            DeliveryCapture deliveryCapture = new DeliveryCapture();
-            try {
-                boolean committed = cursors.advance(child, tx -> {
-                    deliveryCapture.tx = tx;
-                    deliveryCapture.step = delivery.in(tx);
-                    return deliveryCapture.step;
-                });
-                if (committed && deliveryCapture.step != null && deliveryCapture.tx != null) {
-                    model.committed(deliveryCapture.step, staged(deliveryCapture.tx));
-                    model.advanced(deliveryCapture.step, store);
-                }
-                return committed;
-            } finally {
-                staged.remove(deliveryCapture.tx);
+    private void advance(Cursors.Checkpoint checkpoint) {
+        try {
+            store.cursors().advance(checkpoint);
+        } catch (FanoutException refused) {
+            model.checkpointRejected(checkpoint);
+            throw refused;
+        }
+        model.advanced(checkpoint, store);
+    }
+
+    private boolean deliver(String child, Cursors.Delivery<MemoryTransaction> delivery) throws Exception {
+        DeliveryCapture deliveryCapture = new DeliveryCapture();
+        try {
+            boolean committed = store.cursors().advance(child, tx -> {
+                deliveryCapture.tx = tx;
+                deliveryCapture.step = delivery.in(tx);
+                return deliveryCapture.step;
+            });
+            if (committed && deliveryCapture.step != null && deliveryCapture.tx != null) {
+                model.committed(deliveryCapture.step, staged(deliveryCapture.tx));
+                model.advanced(deliveryCapture.step, store);
             }
-        }
-
-        @Override
-        public Gate gate(Layout.Attachment attachment, EntityRef entity) {
-            return cursors.gate(attachment, entity);
+            return committed;
+        } finally {
+            staged.remove(deliveryCapture.tx);
         }
     }
 
@@ -309,176 +196,98 @@ final class RecordingStore extends ForwardingStore<MemoryTransaction> {
         Cursors.@Nullable Checkpoint step;
     }
 
-    private final class RecordingAttachments implements Attachments {
-        private final Attachments attachments;
-
-        RecordingAttachments(Attachments attachments) {
-            this.attachments = attachments;
+    private Object attachments(Call call) {
+        Object result = call.proceed();
+        switch (call.name()) {
+            case "attach", "rename", "detach", "delete" -> changed();
+            case "sweep" -> model.checkCursors(store);
+            case "adoptDelay" -> {
+                if ((boolean) result) {
+                    model.delays.adopted(call.argument(1), call.argument(2), liveNodes());
+                }
+            }
+            default -> {}
         }
-
-        private <R> R changed(R result) {
-            RecordingStore.this.changed();
-            return result;
-        }
-
-        @Override
-        public List<Stored> all() {
-            return attachments.all();
-        }
-
-        @Override
-        public List<Holding> holdings(Layout.Attachment attachment, long after, int limit) {
-            return attachments.holdings(attachment, after, limit);
-        }
-
-        @Override
-        public boolean attach(Declaration.Child child) {
-            return changed(attachments.attach(child));
-        }
-
-        @Override
-        public boolean rename(String child, String newName) {
-            return changed(attachments.rename(child, newName));
-        }
-
-        @Override
-        public boolean detach(String child) {
-            return changed(attachments.detach(child));
-        }
-
-        @Override
-        public boolean pause(String child, boolean paused) {
-            return attachments.pause(child, paused);
-        }
-
-        @Override
-        public boolean delay(String child, Duration delay) {
-            return attachments.delay(child, delay);
-        }
-
-        @Override
-        public boolean restored(String cause, boolean certain) {
-            return attachments.restored(cause, certain);
-        }
-
-        @Override
-        public Deletion delete(String stream, int limit) {
-            return changed(attachments.delete(stream, limit));
-        }
-
-        @Override
-        public Swept sweep(int limit) {
-            Swept swept = attachments.sweep(limit);
-            model.checkCursors(store);
-            return swept;
-        }
+        return result;
     }
 
-    private final class RecordingRetention implements Retention {
-        private final Retention retention;
-
-        RecordingRetention(Retention retention) {
-            this.retention = retention;
+    /** Records a discard request, so that the model knows which events may be discarded. */
+    private long request(Call call) {
+        long affected = call.proceed();
+        AttachmentModel attached =
+                model.attachment(call.<Layout.Attachment>argument(0).no());
+        if (call.argument(2) == Parked.Action.DISCARD && attached != null) {
+            attached.allowDiscard(call.<Optional<EntityRef>>argument(1));
         }
-
-        @Override
-        public Instant now() {
-            return retention.now();
-        }
-
-        @Override
-        public Batch remove(Lease lease, StreamPartition partition, long from, Instant before, int limit) {
-            Batch batch = retention.remove(lease, partition, from, before, limit);
-            if (batch.records() > 0) {
-                model.leaseModel.wrote(lease);
-                long first = store.log()
-                        .read(partition, 0, 1, Long.MAX_VALUE, Duration.ZERO)
-                        .records()
-                        .get(0)
-                        .position();
-                model.removed(partition, 0, first);
-            }
-            return batch;
-        }
-
-        @Override
-        public void storeDropBehind(Map<Integer, Boolean> declared) {
-            retention.storeDropBehind(declared);
-        }
-
-        @Override
-        public Set<Integer> dropping() {
-            return retention.dropping();
-        }
-
-        @Override
-        public List<Holder> holders(int stream, Instant before) {
-            return retention.holders(stream, before);
-        }
+        return affected;
     }
 
-    private final class RecordingLeases implements Leases {
-        private final Leases leases;
-
-        RecordingLeases(Leases leases) {
-            this.leases = leases;
+    private Retention.Batch remove(Call call) {
+        Retention.Batch batch = call.proceed();
+        if (batch.records() > 0) {
+            StreamPartition partition = call.argument(1);
+            model.leaseModel.wrote(call.argument(0));
+            long first = store.log()
+                    .read(partition, 0, 1, Long.MAX_VALUE, Duration.ZERO)
+                    .records()
+                    .get(0)
+                    .position();
+            model.removed(partition, 0, first);
         }
+        return batch;
+    }
 
-        @Override
-        public long join(String name, Duration leaseLength, Set<String> children) {
-            long node = leases.join(name, leaseLength, children);
-            model.leaseModel.joined(node, leaseLength, now.getAsLong());
-            return node;
+    private Object repartitioning(Call call) {
+        Object result = call.proceed();
+        if (call.name().equals("repartition")) {
+            changed();
+        } else if (call.name().equals("pass") && (boolean) result) {
+            model.passed(call.argument(0), call.argument(1));
         }
+        return result;
+    }
 
-        @Override
-        public boolean beat(long node) {
-            boolean known = leases.beat(node);
-            if (known) {
-                model.leaseModel.heartbeat(node, now.getAsLong());
-            }
-            return known;
+    private Object history(Call call) {
+        Object result = call.proceed();
+        switch (call.name()) {
+            case "begin", "cancel", "forceSwitch", "checkStoreId", "emptied", "proceed" -> changed();
+            default -> {}
         }
+        return result;
+    }
 
-        @Override
-        public void knows(long node, Set<String> children) {
-            leases.knows(node, children);
-        }
-
-        @Override
-        public Survey survey() {
+    private Object leases(Call call) {
+        if (call.name().equals("survey")) {
             leasesReadAt = now.getAsLong();
-            Survey survey = leases.survey();
-            layout = survey.layout();
-            surveyedNodes = survey.nodes();
-            return survey;
         }
+        Object result = call.proceed();
+        switch (call.name()) {
+            case "join" -> model.leaseModel.joined((long) result, call.argument(1), now.getAsLong());
+            case "beat" -> {
+                if ((boolean) result) {
+                    model.leaseModel.heartbeat(call.argument(0), now.getAsLong());
+                }
+            }
+            case "survey" -> {
+                Leases.Survey survey = (Leases.Survey) result;
+                layout = survey.layout();
+                surveyedNodes = survey.nodes();
+            }
+            case "take" -> ((Optional<?>) result).ifPresent(lease -> taken(call.argument(0), (Lease) lease));
+            case "release" -> model.leaseModel.released(call.argument(0));
+            case "remove" -> model.leaseModel.nodeRemoved(call.argument(0));
+            default -> {}
+        }
+        return result;
+    }
 
-        @Override
-        public Optional<Lease> take(String resource, long seen, long node) {
-            Optional<Lease> taken = leases.take(resource, seen, node);
-            taken.ifPresent(lease -> {
-                model.leaseModel.taken(lease, leasesReadAt);
-                model.delays.taken(lease, store);
-                ownerships.put(resource, new Ownership(lease, attachmentOf(resource)));
-                layout.attachments().stream()
-                        .filter(child -> resource.startsWith("child/" + child.child() + "/"))
-                        .forEach(child -> reading.put(child.child(), layout.reading(child)));
-            });
-            return taken;
-        }
-
-        @Override
-        public void release(Lease lease) {
-            leases.release(lease);
-            model.leaseModel.released(lease);
-        }
-
-        @Override
-        public void remove(long node) {
-            leases.remove(node);
-            model.leaseModel.nodeRemoved(node);
-        }
+    private void taken(String resource, Lease lease) {
+        model.leaseModel.taken(lease, leasesReadAt);
+        model.delays.taken(lease, store);
+        ownerships.put(resource, new Ownership(lease, attachmentOf(resource)));
+        layout.attachments().stream()
+                .filter(child -> resource.startsWith("child/" + child.child() + "/"))
+                .forEach(child -> reading.put(child.child(), layout.reading(child)));
     }
 
     /** Returns the attachment that this node last saw for a resource, for which it takes the lease. */

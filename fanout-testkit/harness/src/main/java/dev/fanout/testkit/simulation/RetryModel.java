@@ -4,15 +4,16 @@ package dev.fanout.testkit.simulation;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
 import dev.fanout.internal.store.Blocks;
+import dev.fanout.internal.store.BoundedUnparking;
 import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.ItemRetries;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Queues;
-import dev.fanout.internal.store.ScheduledRetries;
-import dev.fanout.internal.store.Store;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
+import dev.fanout.internal.store.Storage;
+import dev.fanout.testkit.internal.Parts;
+import dev.fanout.testkit.internal.Parts.Call;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -67,7 +68,7 @@ final class RetryModel {
         return everDead.stream().anyMatch(item -> !context.queueChecker().isCompleted(item));
     }
 
-    List<Failure> parked(Store<?> store, Attachment child) {
+    List<Failure> parked(Storage<?> store, Attachment child) {
         List<ParkedEntity> parked = store.parked().list(child, ALL);
         if (parked.isEmpty()) {
             return List.of();
@@ -85,7 +86,7 @@ final class RetryModel {
                 .toList();
     }
 
-    List<Failure> dead(Store<?> store) {
+    List<Failure> dead(Storage<?> store) {
         List<Claims.Dead> dead =
                 store.claims().dead(context.queueChecker().instances().keySet(), ALL);
         dead.forEach(item -> everDead.add(item.claim()));
@@ -95,7 +96,7 @@ final class RetryModel {
                 .toList();
     }
 
-    List<Failure> parkedForInstances(Store<?> store) {
+    List<Failure> parkedForInstances(Storage<?> store) {
         return context.queueChecker().instances().values().stream()
                 .flatMap(instance ->
                         store
@@ -111,30 +112,34 @@ final class RetryModel {
                 .toList();
     }
 
-    /** Wraps a part of the store, so that its manual requeues reset the counts. */
-    <E> E observingRequeues(Class<E> type, E target, Store<?> store) {
-        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, args) -> {
-            Runnable after = switch (method.getName()) {
-                case "requeue" -> resetIfGone(() -> dead(store));
-                case "unpark", "unparkUntil" -> resetIfGone(() -> parkedForInstances(store));
-                case "request", "requestByCause", "requestSelected" -> resetIfRequeued(store, (Attachment) args[0]);
-                default -> () -> {};
-            };
-            try {
-                Object result = method.invoke(target, args);
-                after.run();
-                // An item that waits in its place uses up the schedule's intervals too.
-                if (method.getName().equals("countTransientFailure") && (int) result > 0) {
-                    Claim claim = (Claim) args[0];
-                    retries.merge(List.of(claim.line(), claim.no()), 1, Integer::sum);
-                }
-                return result instanceof Blocks blocks && type == Queues.class
-                        ? observingRequeues(Blocks.class, blocks, store)
-                        : result;
-            } catch (InvocationTargetException thrown) {
-                throw thrown.getTargetException();
-            }
-        }));
+    /** Wraps a store, so that the model sees its manual requeues and checks its scheduled retries. */
+    <T> Storage<T> observe(Storage<T> store) {
+        Storage<T> observed = Parts.intercept(store, Parked.class, call -> checkRetries(call, store));
+        for (Class<?> part :
+                List.of(Parked.class, Claims.class, Queues.class, BoundedUnparking.class, ItemRetries.class)) {
+            observed = Parts.intercept(observed, part, call -> observeRequeues(call, store));
+        }
+        return observed;
+    }
+
+    /** A manual requeue resets the counts. */
+    private Object observeRequeues(Call call, Storage<?> store) {
+        Runnable after = switch (call.name()) {
+            case "requeue" -> resetIfGone(() -> dead(store));
+            case "unpark", "unparkUntil" -> resetIfGone(() -> parkedForInstances(store));
+            case "request", "requestByCause", "requestSelected" -> resetIfRequeued(store, call.argument(0));
+            default -> () -> {};
+        };
+        Object result = call.proceed();
+        after.run();
+        // An item that waits in its place uses up the schedule's intervals too.
+        if (call.name().equals("countTransientFailure") && (int) result > 0) {
+            Claim claim = call.argument(0);
+            retries.merge(List.of(claim.line(), claim.no()), 1, Integer::sum);
+        }
+        return result instanceof Blocks blocks
+                ? Parts.proxy(Blocks.class, blocks, inner -> observeRequeues(inner, store))
+                : result;
     }
 
     private Runnable resetIfGone(Supplier<List<Failure>> failures) {
@@ -145,7 +150,7 @@ final class RetryModel {
         };
     }
 
-    private Runnable resetIfRequeued(Store<?> store, Attachment child) {
+    private Runnable resetIfRequeued(Storage<?> store, Attachment child) {
         List<Parked.Request> before = requests(store, child).toList();
         return () -> requests(store, child)
                 .filter(request -> request.wish() == Parked.Action.REQUEUE && !before.contains(request))
@@ -153,70 +158,38 @@ final class RetryModel {
                         .removeIf(key -> key.subList(0, 2).equals(List.of(child.no(), request.entity()))));
     }
 
-    private Stream<Parked.Request> requests(Store<?> store, Attachment child) {
+    private Stream<Parked.Request> requests(Storage<?> store, Attachment child) {
         return IntStream.range(0, context.model().logModel.partitionsOf(child.stream()))
                 .boxed()
                 .flatMap(partition -> store.parked().requests(child, partition, ALL).stream());
     }
 
-    ScheduledRetries checking(ScheduledRetries target, Store<?> store) {
-        return new ScheduledRetries() {
-            @Override
-            public int retryParked(Attachment attachment, List<Duration> schedule, int limit) {
-                List<Failure> before = parked(store, attachment);
-                int requeued = target.retryParked(attachment, schedule, limit);
-                check(before, requeued == 0 ? before : parked(store, attachment));
-                return requeued;
-            }
-
-            @Override
-            public int retryTransient(Attachment attachment, List<Duration> schedule, Duration staleAfter, int limit) {
-                List<Failure> before = parked(store, attachment);
-                int requeued = target.retryTransient(attachment, schedule, staleAfter, limit);
-                check(
-                        before,
-                        requeued == 0 ? before : parked(store, attachment),
+    private Object checkRetries(Call call, Storage<?> store) {
+        return switch (call.name()) {
+            case "retryParked" -> checked(call, () -> parked(store, call.argument(0)), SCHEDULE, Failure::isRetryable);
+            case "retryTransient" -> {
+                List<Duration> schedule = call.argument(1);
+                yield checked(
+                        call,
+                        () -> parked(store, call.argument(0)),
                         schedule,
                         failure -> failure.isTransient() && retries.getOrDefault(failure.key(), 0) < schedule.size());
-                return requeued;
             }
-
-            @Override
-            public List<Waiting> waiting(int retries, Duration staleAfter) {
-                return target.waiting(retries, staleAfter);
-            }
-
-            @Override
-            public boolean isWaiting(Attachment attachment, long entityNo, int retries) {
-                return target.isWaiting(attachment, entityNo, retries);
-            }
-
-            @Override
-            public int retryNow(
-                    Attachment attachment, int partition, boolean declared, int retries, Duration staleAfter) {
-                return target.retryNow(attachment, partition, declared, retries, staleAfter);
-            }
-
-            @Override
-            public int retryDead(String queue, List<Duration> schedule, int limit) {
-                List<Failure> before = dead(store);
-                int requeued = target.retryDead(queue, schedule, limit);
-                check(before, requeued == 0 ? before : dead(store));
-                return requeued;
-            }
-
-            @Override
-            public List<InstanceEntity> takeDueInstanceEntities(String queue, List<Duration> schedule, int limit) {
-                List<Failure> before = parkedForInstances(store);
-                List<InstanceEntity> due = target.takeDueInstanceEntities(queue, schedule, limit);
-                check(before, due.isEmpty() ? before : parkedForInstances(store));
-                return due;
-            }
+            case "retryDead" -> checked(call, () -> dead(store), SCHEDULE, Failure::isRetryable);
+            case "takeDueInstanceEntities" ->
+                checked(call, () -> parkedForInstances(store), SCHEDULE, Failure::isRetryable);
+            default -> call.proceed();
         };
     }
 
-    private void check(List<Failure> before, List<Failure> after) {
-        check(before, after, SCHEDULE, Failure::isRetryable);
+    /** Runs a call that returns what it has retried, as a count or a list. */
+    private Object checked(
+            Call call, Supplier<List<Failure>> failures, List<Duration> schedule, Predicate<Failure> mustBeRetried) {
+        List<Failure> before = failures.get();
+        Object retried = call.proceed();
+        boolean none = retried instanceof List<?> list ? list.isEmpty() : (int) retried == 0;
+        check(before, none ? before : failures.get(), schedule, mustBeRetried);
+        return retried;
     }
 
     private void check(

@@ -7,17 +7,7 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Queue;
 import dev.fanout.Status.Problem;
-import dev.fanout.internal.store.Appends;
-import dev.fanout.internal.store.BoundedUnparking;
-import dev.fanout.internal.store.Claims;
-import dev.fanout.internal.store.Cursors;
-import dev.fanout.internal.store.ItemRetries;
-import dev.fanout.internal.store.Parked;
-import dev.fanout.internal.store.ParkedSelections;
-import dev.fanout.internal.store.Queues;
-import dev.fanout.internal.store.ScheduledRetries;
-import dev.fanout.internal.store.Store;
-import dev.fanout.testkit.internal.ForwardingStore;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.net.ConnectException;
 import java.time.Duration;
@@ -77,49 +67,8 @@ final class RetryScheduleWorkload implements FeatureWorkload {
     }
 
     @Override
-    public Store<MemoryTransaction> observe(Store<MemoryTransaction> store) {
-        return new ForwardingStore<>(store) {
-            @Override
-            public void resetProjection(Appends.Work<MemoryTransaction, ?> reset) throws Exception {
-                store.resetProjection(reset);
-            }
-
-            @Override
-            public Appends<MemoryTransaction> appends() {
-                return store.appends();
-            }
-
-            @Override
-            public Cursors<MemoryTransaction> cursors() {
-                return store.cursors();
-            }
-
-            @Override
-            public Parked parked() {
-                return model.observingRequeues(Parked.class, store.parked(), store);
-            }
-
-            @Override
-            public Claims claims() {
-                return model.observingRequeues(Claims.class, store.claims(), store);
-            }
-
-            @Override
-            public Queues queues() {
-                return model.observingRequeues(Queues.class, store.queues(), store);
-            }
-
-            @Override
-            public <E> Optional<E> extension(Class<E> type) {
-                if (type == ParkedSelections.class || type == BoundedUnparking.class || type == ItemRetries.class) {
-                    return store.extension(type).map(found -> model.observingRequeues(type, found, store));
-                }
-                return store.extension(type)
-                        .map(found -> type == ScheduledRetries.class
-                                ? type.cast(model.checking((ScheduledRetries) found, store))
-                                : found);
-            }
-        };
+    public Storage<MemoryTransaction> observe(Storage<MemoryTransaction> store) {
+        return model.observe(store);
     }
 
     @Override
@@ -177,7 +126,7 @@ final class RetryScheduleWorkload implements FeatureWorkload {
     }
 
     private void awaitRetries(Instant stoppedAt) {
-        Store<?> store = api().store();
+        Storage<?> store = api().store();
         List<RetryModel.Failure> failures = new ArrayList<>(model.dead(store));
         if (hasSchedule(Child.QUEUE)) {
             failures.addAll(model.parkedForInstances(store));

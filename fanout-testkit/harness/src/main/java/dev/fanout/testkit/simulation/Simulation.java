@@ -4,7 +4,7 @@ package dev.fanout.testkit.simulation;
 import dev.fanout.Status;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.problem.ProblemKind;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.Objects;
@@ -47,7 +47,7 @@ public final class Simulation {
     private static final int ROUNDS = 3;
 
     private final Options options;
-    private UnaryOperator<Store<MemoryTransaction>> storeDecorator = store -> store;
+    private UnaryOperator<Storage<MemoryTransaction>> storeDecorator = store -> store;
 
     private Simulation(Options options) {
         this.options = options;
@@ -79,7 +79,7 @@ public final class Simulation {
      * @param between receives a node's store and returns the store to use instead
      * @return this simulation
      */
-    public Simulation stores(UnaryOperator<Store<MemoryTransaction>> between) {
+    public Simulation stores(UnaryOperator<Storage<MemoryTransaction>> between) {
         storeDecorator = Objects.requireNonNull(between, "between");
         return this;
     }

@@ -9,20 +9,15 @@ import dev.fanout.ConsumerSpec;
 import dev.fanout.Fanout;
 import dev.fanout.InstanceSpec;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.store.Appends;
 import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Cursors;
-import dev.fanout.internal.store.InstanceProbes;
 import dev.fanout.internal.store.Leases;
-import dev.fanout.internal.store.SelectiveClaims;
-import dev.fanout.testkit.internal.ForwardingStore;
+import dev.fanout.internal.store.Storage;
+import dev.fanout.testkit.internal.Parts;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
-import java.util.Optional;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 
@@ -57,7 +52,7 @@ final class SlowHandlerNode {
         this.store = store;
         this.lateCalls = lateCalls;
         this.handler = handlerOf.apply(this);
-        this.fanout = Fanout.builder(new ObservedStore())
+        this.fanout = Fanout.builder(observedStore().asStore())
                 .nodeName(name)
                 .codec(new IntegerCodec())
                 // A projection declares its own timeout, so the process's must have no effect on it.
@@ -130,76 +125,32 @@ final class SlowHandlerNode {
     }
 
     /** Reports the calls that concern leases and claims. */
-    private final class ObservedStore extends ForwardingStore<MemoryTransaction> {
-        private final Leases leases = observed(Leases.class, store.leases());
-        private final Claims claims = observed(Claims.class, store.claims());
-
-        ObservedStore() {
-            super(store);
+    private Storage<MemoryTransaction> observedStore() {
+        Storage<MemoryTransaction> observed = Storage.of(store);
+        for (Class<?> part : List.of(Leases.class, Claims.class, Cursors.class)) {
+            observed = Parts.intercept(observed, part, this::observe);
         }
+        return observed;
+    }
 
-        private <I> I observed(Class<I> type, I target) {
-            InvocationHandler observer = (proxy, method, arguments) -> {
-                if (losesHeartbeats && HEARTBEATS.contains(method.getName())) {
-                    throw new StoreUnavailableException("the simulated heartbeat was lost", null);
-                }
-                if (method.getParameterCount() == 2 && arguments[1] instanceof Cursors.Delivery<?> delivery) {
-                    return deliver((String) arguments[0], delivery);
-                }
-                try {
-                    Object result = method.invoke(target, arguments);
-                    lateCalls.returned(SlowHandlerNode.this, method.getName(), arguments, result);
-                    return result;
-                } catch (InvocationTargetException thrown) {
-                    throw thrown.getTargetException();
-                }
-            };
-            return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, observer));
+    private Object observe(Parts.Call call) throws Exception {
+        if (losesHeartbeats && HEARTBEATS.contains(call.name())) {
+            throw new StoreUnavailableException("the simulated heartbeat was lost", null);
         }
+        if (call.method().getParameterCount() == 2 && call.argument(1) instanceof Cursors.Delivery<?>) {
+            return deliver(call.argument(0), call.argument(1));
+        }
+        Object result = call.proceed();
+        lateCalls.returned(this, call, result);
+        return result;
+    }
 
-        @Override
-        public Leases leases() {
-            return leases;
+    private boolean deliver(String child, Cursors.Delivery<MemoryTransaction> delivery) throws Exception {
+        Cursors.Checkpoint[] written = new Cursors.Checkpoint[1];
+        boolean committed = Storage.of(store).cursors().advance(child, tx -> written[0] = delivery.in(tx));
+        if (committed) {
+            lateCalls.committed(this, written[0].lease());
         }
-
-        @Override
-        public Claims claims() {
-            return claims;
-        }
-
-        @Override
-        public <E> Optional<E> extension(Class<E> type) {
-            return store.extension(type)
-                    .map(found -> type == SelectiveClaims.class || type == InstanceProbes.class
-                            ? observed(type, found)
-                            : found);
-        }
-
-        @Override
-        public void resetProjection(Appends.Work<MemoryTransaction, ?> reset) throws Exception {
-            store.resetProjection(reset);
-        }
-
-        @Override
-        public Appends<MemoryTransaction> appends() {
-            return store.appends();
-        }
-
-        @Override
-        @SuppressWarnings("unchecked") // a class literal has no type argument
-        public Cursors<MemoryTransaction> cursors() {
-            return observed(Cursors.class, store.cursors());
-        }
-
-        @SuppressWarnings("unchecked")
-        private boolean deliver(String child, Cursors.Delivery<?> delivery) throws Exception {
-            Cursors.Checkpoint[] written = new Cursors.Checkpoint[1];
-            boolean committed = store.cursors()
-                    .advance(child, tx -> written[0] = ((Cursors.Delivery<MemoryTransaction>) delivery).in(tx));
-            if (committed) {
-                lateCalls.committed(SlowHandlerNode.this, written[0].lease());
-            }
-            return committed;
-        }
+        return committed;
     }
 }

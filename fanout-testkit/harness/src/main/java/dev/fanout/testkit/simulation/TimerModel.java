@@ -4,7 +4,7 @@ package dev.fanout.testkit.simulation;
 import dev.fanout.Appended;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.Timers;
 import java.time.Duration;
 import java.time.Instant;
@@ -62,7 +62,7 @@ final class TimerModel {
     }
 
     /** Explains every new event and every missing timer. */
-    void checkFiring(Store<?> store) {
+    void checkFiring(Storage<?> store) {
         entities.forEach((entity, state) -> {
             boolean deletionFollows = false;
             for (Event event : context.database().history(entity)) {
@@ -111,7 +111,7 @@ final class TimerModel {
     }
 
     /** Checks that the problem list shows a timer that has been due for too long. */
-    void checkVisibility(Store<?> store) {
+    void checkVisibility(Storage<?> store) {
         Instant limit = context.clock().instant().minus(VISIBLE_AFTER);
         for (Expected timer : waiting.values()) {
             if (timer.dueAt().isBefore(limit)
@@ -131,7 +131,7 @@ final class TimerModel {
         return context.database().timers(key.tenant()).containsKey(key.name());
     }
 
-    private static boolean shows(Store<?> store, String kind) {
+    private static boolean shows(Storage<?> store, String kind) {
         return store.lag().read().problems().stream()
                 .anyMatch(problem -> problem.kind().equals(kind));
     }

@@ -6,7 +6,7 @@ import dev.fanout.Appended;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.Timers;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.WouldBlockException;
@@ -28,7 +28,7 @@ final class TimerWorkload implements FeatureWorkload {
 
     private final SimulationContext context;
     private final TimerModel model;
-    private @Nullable Store<?> store;
+    private @Nullable Storage<?> store;
     private int payloads = 1_000_000;
     private int open;
     private boolean stopped;
@@ -133,9 +133,7 @@ final class TimerWorkload implements FeatureWorkload {
             // Keeps a timer from firing in an otherwise idle cluster, until the status must show it.
             locksForLong = false;
             MemoryTransaction tx = context.database().beginWithoutWaiting();
-            Timers.of(node.store())
-                    .orElseThrow()
-                    .cancel(tx, model.waiting().iterator().next());
+            node.store().timers().cancel(tx, model.waiting().iterator().next());
             endAfter(TimerModel.VISIBLE_AFTER.plusSeconds(4), tx, () -> {});
         }
         if (context.options().patient() && open == 0 && !model.waiting().isEmpty()) {

@@ -2,12 +2,13 @@
 package dev.fanout.testkit.simulation;
 
 import dev.fanout.internal.store.Blocks;
+import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.History;
+import dev.fanout.testkit.internal.Parts;
+import dev.fanout.testkit.internal.Parts.Call;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Routes every method of a store interface through a connection that can fail. It is a dynamic proxy, so a new method
  * gets fault injection without a change here.
  */
-record UnreliableCalls(Object target, Connection connection) implements InvocationHandler {
+record UnreliableCalls(Object target, Connection connection) implements Parts.Interceptor {
 
     /** The methods that do not reach the database. */
     private static final Set<String> LOCAL = Set.of("isLockConflict", "share", "surveyedStamp");
@@ -58,42 +59,58 @@ record UnreliableCalls(Object target, Connection connection) implements Invocati
             "undecided",
             "waiting");
 
-    static <I> I route(Class<I> type, I target, Connection connection) {
-        return type.cast(Proxy.newProxyInstance(
-                type.getClassLoader(), new Class<?>[] {type}, new UnreliableCalls(target, connection)));
+    /** Further queries, whose names count as writes in other parts. */
+    private static final Map<Class<?>, Set<String>> READS_OF_PART = Map.of(
+            Claims.class,
+            Set.of("dead", "line", "lines", "statistics", "tenants"),
+            History.class,
+            Set.of(
+                    "ahead",
+                    "beginning",
+                    "entities",
+                    "isOwned",
+                    "latest",
+                    "parkedBefore",
+                    "place",
+                    "prunable",
+                    "pruned",
+                    "readEntity",
+                    "rebuild",
+                    "routed",
+                    "unpublished"));
+
+    static <I> I route(Class<I> type, Object target, Connection connection) {
+        return Parts.proxy(type, target, new UnreliableCalls(target, connection));
     }
 
     @Override
     @SuppressWarnings("unchecked") // every simulated transaction is a MemoryTransaction
-    public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Exception {
-        Supplier<Optional<Object>> call = () -> call(method, arguments);
-        if (method.getReturnType() == Blocks.class) {
-            return route(Blocks.class, (Blocks) call.get().orElseThrow(), connection);
+    public @Nullable Object intercept(Call call) throws Exception {
+        Supplier<Optional<Object>> proceed = () -> proceed(call);
+        if (call.method().getReturnType() == Blocks.class) {
+            return route(Blocks.class, proceed.get().orElseThrow(), connection);
         }
-        if (arguments != null && arguments[arguments.length - 1] instanceof Cursors.Delivery<?> delivery) {
-            return connection.deliver(
-                    (Cursors<MemoryTransaction>) target, (String) arguments[0], (Cursors.Delivery<MemoryTransaction>)
-                            delivery);
+        int count = call.method().getParameterCount();
+        if (count > 0 && call.argument(count - 1) instanceof Cursors.Delivery<?>) {
+            return connection.deliver((Cursors<MemoryTransaction>) target, call.argument(0), call.argument(count - 1));
         }
-        boolean inCallersTransaction = arguments != null && arguments[0] instanceof MemoryTransaction;
-        if (inCallersTransaction || method.getDeclaringClass() == Object.class || LOCAL.contains(method.getName())) {
-            return call.get().orElse(null);
+        boolean inCallersTransaction = count > 0 && call.argument(0) instanceof MemoryTransaction;
+        if (inCallersTransaction || LOCAL.contains(call.name())) {
+            return proceed.get().orElse(null);
         }
-        return (READS.contains(method.getName()) ? connection.read(call) : connection.write(call)).orElse(null);
+        return (isRead(call) ? connection.read(proceed) : connection.write(proceed)).orElse(null);
     }
 
-    private Optional<Object> call(Method method, Object @Nullable [] arguments) {
-        try {
-            Object result = method.invoke(target, arguments);
-            connection.returned(method.getName());
-            return Optional.ofNullable(result);
-        } catch (InvocationTargetException thrown) {
-            if (thrown.getCause() instanceof Error error) {
-                throw error;
-            }
-            throw thrown.getCause() instanceof RuntimeException failure ? failure : new IllegalStateException(thrown);
-        } catch (IllegalAccessException e) {
-            throw new IllegalStateException(method + " is not public", e);
-        }
+    private static boolean isRead(Call call) {
+        return READS.contains(call.name())
+                || READS_OF_PART
+                        .getOrDefault(call.method().getDeclaringClass(), Set.of())
+                        .contains(call.name());
+    }
+
+    private Optional<Object> proceed(Call call) {
+        Object result = call.proceed();
+        connection.returned(call.name());
+        return Optional.ofNullable(result);
     }
 }

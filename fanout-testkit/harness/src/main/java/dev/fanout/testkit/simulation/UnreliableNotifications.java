@@ -3,6 +3,7 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.internal.store.Notifications;
 import dev.fanout.internal.store.PendingChanges;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryStore;
 import java.time.Duration;
 import java.util.OptionalLong;
@@ -31,33 +32,35 @@ final class UnreliableNotifications implements Notifications {
     @Override
     public void listen(Listener newListener) {
         listener = newListener;
-        store.notifications().listen(new UnreliableListener(newListener));
+        Storage.of(store).notifications().listen(new UnreliableListener(newListener));
     }
 
     @Override
     public void stop() {
         listener = null;
-        store.notifications().stop();
+        Storage.of(store).notifications().stop();
     }
 
     @Override
     public void call(Awaited awaited) {
-        store.notifications().call(awaited);
+        Storage.of(store).notifications().call(awaited);
     }
 
     @Override
     public void answer(Awaited awaited) {
-        store.notifications().answer(awaited);
+        Storage.of(store).notifications().answer(awaited);
     }
 
     @Override
     public boolean hold(int lane) {
-        return !disconnected && store.notifications().hold(lane);
+        return !disconnected && Storage.of(store).notifications().hold(lane);
     }
 
     @Override
     public OptionalLong letGo(int lane) {
-        return disconnected ? OptionalLong.empty() : store.notifications().letGo(lane);
+        return disconnected
+                ? OptionalLong.empty()
+                : Storage.of(store).notifications().letGo(lane);
     }
 
     /** Drops the connection, reports the loss and reconnects after the given time. */

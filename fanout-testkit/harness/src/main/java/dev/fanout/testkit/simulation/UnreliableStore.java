@@ -1,262 +1,112 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
-import dev.fanout.internal.store.AddedRoutes;
 import dev.fanout.internal.store.Appends;
-import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.Claims;
-import dev.fanout.internal.store.Cursors;
-import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Inclusions;
-import dev.fanout.internal.store.InstanceProbes;
 import dev.fanout.internal.store.Lag;
 import dev.fanout.internal.store.Layout;
-import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases;
-import dev.fanout.internal.store.Log;
+import dev.fanout.internal.store.Lifecycle;
 import dev.fanout.internal.store.Notifications;
-import dev.fanout.internal.store.Outbox;
-import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.PendingChanges;
-import dev.fanout.internal.store.Queues;
-import dev.fanout.internal.store.RebuildRequests;
-import dev.fanout.internal.store.Repartitioning;
+import dev.fanout.internal.store.Platform;
 import dev.fanout.internal.store.Retention;
-import dev.fanout.internal.store.SelectiveClaims;
-import dev.fanout.internal.store.StreamPartition;
-import dev.fanout.internal.store.Tenants;
-import dev.fanout.testkit.internal.ForwardingStore;
+import dev.fanout.internal.store.Storage;
+import dev.fanout.testkit.internal.Parts;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
 /** Routes a node's store calls through a connection that can fail. Appends use the application's own connections. */
-final class UnreliableStore extends ForwardingStore<MemoryTransaction> {
+final class UnreliableStore {
 
-    private final RecordingStore store;
-    private final Connection connection;
-    private final UnreliableNotifications wakes;
-    private final QueueChecker queueChecker;
+    /** The parts that get no faults, or their own. */
+    private static final Set<Class<?>> UNROUTED =
+            Set.of(Lifecycle.class, Platform.class, Appends.class, Notifications.class, Optional.class);
 
-    UnreliableStore(
-            RecordingStore store, Connection connection, UnreliableNotifications wakes, QueueChecker queueChecker) {
-        super(store);
-        this.store = store;
-        this.connection = connection;
-        this.wakes = wakes;
-        this.queueChecker = queueChecker;
+    /**
+     * The methods that bypass the connection. They change no delivery, and would consume random numbers and so change
+     * the runs of pinned seeds.
+     */
+    private static final Map<Class<?>, Set<String>> RELIABLE = Map.of(
+            Claims.class, Set.of("generation"),
+            FailureFacts.class, Set.of("read"),
+            Lag.class, Set.of("tableSizes", "sampleTableSizes"),
+            Leases.class, Set.of("schemaVersions"),
+            Retention.class, Set.of("dropping", "holders"));
+
+    private UnreliableStore() {}
+
+    static Storage<MemoryTransaction> around(
+            RecordingStore recording, Connection connection, UnreliableNotifications wakes, QueueChecker checker) {
+        Storage<MemoryTransaction> recorded = recording.storage();
+        Storage<MemoryTransaction> store =
+                Parts.intercept(recorded, Erasures.class, new RecordingErasures(recorded, connection.context()));
+        store = Parts.intercept(store, Claims.class, call -> checked(call, recorded.claims(), checker));
+        store = Parts.map(store, (type, part) -> UNROUTED.contains(type) ? part : route(type, part, connection));
+        store = Parts.intercept(store, Lifecycle.class, "open", call -> connection.write(() -> call.<Layout>proceed()));
+        // The projection's store is empty by now, even if the call fails.
+        store = Parts.intercept(store, History.class, "emptied", call -> {
+            recording.storeReset(call.<Layout.Rebuilding>argument(1).child());
+            return call.proceed();
+        });
+        return withoutUnusedCalls(
+                Parts.with(store, Notifications.class, wakes),
+                connection.context().options());
     }
 
-    @Override
-    public Layout open(Declaration declaration) {
-        return connection.write(() -> store.open(declaration));
+    private static Object route(Class<?> type, Object part, Connection connection) {
+        Set<String> reliable = RELIABLE.getOrDefault(type, Set.of());
+        UnreliableCalls unreliable = new UnreliableCalls(part, connection);
+        return Parts.proxy(
+                type, part, call -> reliable.contains(call.name()) ? call.proceed() : unreliable.intercept(call));
     }
 
-    @Override
-    public void resetProjection(Appends.Work<MemoryTransaction, ?> reset) throws Exception {
-        store.resetProjection(reset);
-    }
-
-    @Override
-    public Appends<MemoryTransaction> appends() {
-        return store.appends();
-    }
-
-    @Override
-    public Notifications notifications() {
-        return wakes;
-    }
-
-    @Override
-    public <E> Optional<E> extension(Class<E> type) {
-        if (type == PendingChanges.class && !connection.context().options().has(Use.DOCUMENT_CHANGES)) {
-            // Retention's calls would consume random numbers, and so change the runs of pinned seeds.
-            return Optional.empty();
+    /** Answers the calls that every node makes for a feature that the run lacks. They would change pinned seeds' runs. */
+    private static Storage<MemoryTransaction> withoutUnusedCalls(Storage<MemoryTransaction> all, Options options) {
+        // Inclusions and added routes have a phase of their own.
+        Storage<MemoryTransaction> store = Parts.intercept(all, Inclusions.class, "sources", call -> Map.of());
+        store = Parts.intercept(store, Lifecycle.class, "addedRoutes", call -> List.of());
+        if (!options.has(Use.DOCUMENT_CHANGES)) {
+            store = Parts.intercept(store, PendingChanges.class, "collapse", call -> false);
+            store = Parts.intercept(store, PendingChanges.class, "exist", call -> true);
         }
-        if (type == Inclusions.class || type == AddedRoutes.class) {
-            // They have a phase of their own, and their calls would likewise change the runs of pinned seeds.
-            return Optional.empty();
+        return options.has(Fault.RETENTION)
+                ? store
+                : Parts.intercept(store, Retention.class, "storeDropBehind", call -> null);
+    }
+
+    /** Notifies the checker of every commit, even if the caller's response is lost. */
+    private static Object checked(Parts.Call call, Claims claims, QueueChecker checker) {
+        Object result = call.proceed();
+        switch (call.name()) {
+            case "claim", "claimInBulk" ->
+                checker.claimed(call.argument(0), claimsOf(result), call.argument(2), claims);
+            case "claimNext" -> {
+                Claims.NextClaim next = (Claims.NextClaim) result;
+                Claims.InstanceQueue instance = call.argument(2);
+                checker.acknowledged(call.argument(0), next.unacknowledged());
+                checker.claimed(List.of(instance.no()), next.claims(), call.argument(4), claims);
+            }
+            case "acknowledge" -> checker.acknowledged(call.argument(0), claimsOf(result));
+            case "hold" -> checker.releasedOrExtended(call.argument(0), claimsOf(result), call.argument(1));
+            default -> {}
         }
-        if (type == InstanceProbes.class) {
-            return store.extension(InstanceProbes.class)
-                    .map(probes -> type.cast(route(InstanceProbes.class, checked(probes))));
+        return result;
+    }
+
+    private static List<Claims.Claim> claimsOf(Object result) {
+        if (result instanceof Claims.Claimed claimed) {
+            return claimed.claims();
         }
-        if (type == FailureFacts.class) {
-            return store.extension(FailureFacts.class).map(facts -> type.cast(withReliableReads(facts)));
-        }
-        return store.extension(type)
-                .map(extension -> route(
-                        type,
-                        type == SelectiveClaims.class ? type.cast(checked((SelectiveClaims) extension)) : extension));
-    }
-
-    /** The reads change no delivery, and would consume random numbers and so change the runs of pinned seeds. */
-    private FailureFacts withReliableReads(FailureFacts facts) {
-        return new FailureFacts() {
-            @Override
-            public void failed(List<Failure> failures) {
-                route(FailureFacts.class, facts).failed(failures);
-            }
-
-            @Override
-            public List<Failure> read(Layout.Attachment attachment) {
-                return facts.read(attachment);
-            }
-        };
-    }
-
-    private InstanceProbes checked(InstanceProbes probes) {
-        return new InstanceProbes() {
-            @Override
-            public List<Contents> contents(List<Target> targets) {
-                return probes.contents(targets);
-            }
-
-            @Override
-            public List<Long> latestChanges(List<String> queues) {
-                return probes.latestChanges(queues);
-            }
-
-            @Override
-            public BulkClaim claimInBulk(List<Long> instances, int most, Duration lease) {
-                BulkClaim claimed = probes.claimInBulk(instances, most, lease);
-                queueChecker.claimed(instances, claimed.claims(), lease, store.claims());
-                return claimed;
-            }
-
-            @Override
-            public NextClaim claimNext(
-                    List<Claims.Claim> done, String queue, Claims.InstanceQueue instance, int most, Duration lease) {
-                NextClaim next = probes.claimNext(done, queue, instance, most, lease);
-                queueChecker.acknowledged(done, next.unacknowledged());
-                queueChecker.claimed(List.of(instance.no()), next.claims(), lease, store.claims());
-                return next;
-            }
-        };
-    }
-
-    private SelectiveClaims checked(SelectiveClaims selective) {
-        return (instances, most, lease, attempts, kind, age) -> {
-            SelectiveClaims.Claimed claimed = selective.claim(instances, most, lease, attempts, kind, age);
-            queueChecker.claimed(instances, claimed.claims(), lease, store.claims());
-            return claimed;
-        };
-    }
-
-    @Override
-    @SuppressWarnings("unchecked") // a class literal has no type argument
-    public Cursors<MemoryTransaction> cursors() {
-        return route(Cursors.class, store.cursors());
-    }
-
-    @Override
-    public Claims claims() {
-        return new UnreliableClaims(store.claims(), connection, queueChecker);
-    }
-
-    @Override
-    public History history() {
-        return new UnreliableHistory(store.history(), connection, store::changed, store::storeReset);
-    }
-
-    @Override
-    public Repartitioning repartitioning() {
-        return route(Repartitioning.class, store.repartitioning());
-    }
-
-    @Override
-    public Outbox outbox() {
-        return route(Outbox.class, store.outbox());
-    }
-
-    @Override
-    public Log log() {
-        return route(Log.class, store.log());
-    }
-
-    @Override
-    public Tenants tenants() {
-        return route(Tenants.class, store.tenants());
-    }
-
-    @Override
-    public Parked parked() {
-        return route(Parked.class, store.parked());
-    }
-
-    @Override
-    public Queues queues() {
-        return route(Queues.class, store.queues());
-    }
-
-    @Override
-    public Attachments attachments() {
-        return route(Attachments.class, store.attachments());
-    }
-
-    @Override
-    public Retention retention() {
-        Retention reliable = store.retention();
-        Retention unreliable = route(Retention.class, reliable);
-        return new Retention() {
-            @Override
-            public Instant now() {
-                return unreliable.now();
-            }
-
-            @Override
-            public Batch remove(Lease lease, StreamPartition partition, long from, Instant before, int limit) {
-                return unreliable.remove(lease, partition, from, before, limit);
-            }
-
-            /** Every node calls this. Without a short retention it would only change the runs of pinned seeds. */
-            @Override
-            public void storeDropBehind(Map<Integer, Boolean> declared) {
-                if (connection.context().options().has(Fault.RETENTION)) {
-                    unreliable.storeDropBehind(declared);
-                }
-            }
-
-            @Override
-            public Set<Integer> dropping() {
-                return reliable.dropping();
-            }
-
-            @Override
-            public List<Holder> holders(int stream, Instant before) {
-                return reliable.holders(stream, before);
-            }
-        };
-    }
-
-    @Override
-    public Lag lag() {
-        return route(Lag.class, store.lag());
-    }
-
-    @Override
-    public Leases leases() {
-        return route(Leases.class, store.leases());
-    }
-
-    @Override
-    public Erasures erasures() {
-        return route(Erasures.class, new RecordingErasures(store, connection.context()));
-    }
-
-    @Override
-    public RebuildRequests rebuildRequests() {
-        return route(RebuildRequests.class, store.rebuildRequests());
-    }
-
-    private <I> I route(Class<I> type, I part) {
-        return UnreliableCalls.route(type, part, connection);
+        return result instanceof Claims.BulkClaim bulk
+                ? bulk.claims()
+                : ((List<?>) result).stream().map(Claims.Claim.class::cast).toList();
     }
 }

@@ -15,6 +15,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryStore;
@@ -182,7 +183,7 @@ final class WideningPhase {
             operator.rebuilds().setHistoryPolicy(stream, HistoryPolicy.window(WINDOW));
         }
         for (Layout.Stream stored :
-                database.connect(world).leases().survey().layout().streams()) {
+                Storage.of(database.connect(world)).leases().survey().layout().streams()) {
             database.ageRecords(new StreamPartition(stored.no(), 0), Long.MAX_VALUE, Duration.ofDays(30));
         }
         pass(150 * SECOND);

@@ -53,7 +53,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.test.context.TestContextManager;
 import org.springframework.test.util.ReflectionTestUtils;
 
-/** Reads, tests and changes the index of {@link Store} on a real server. */
+/** Reads, tests and changes the index of {@link Storage} on a real server. */
 @Tag("long")
 @ExtendWith(OutputCaptureExtension.class)
 class StoreTest {

@@ -10,8 +10,8 @@ import dev.fanout.Status;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
 import dev.fanout.internal.store.EventAttempts;
-import dev.fanout.internal.store.ScheduledRetries;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Parked;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.net.ConnectException;
 import java.util.ArrayList;
@@ -105,7 +105,7 @@ class AttemptLimitProblemTest extends VirtualScene {
     void an_entity_that_is_released_between_two_queries_is_no_error() {
         start(child -> child.maxAttempts(2).fallback((event, cause) -> {}));
         AtomicBoolean released = new AtomicBoolean();
-        Store<MemoryTransaction> slow = Intercepted.store(connect(), ScheduledRetries.class, call -> {
+        Storage<MemoryTransaction> slow = Intercepted.store(Storage.of(connect()), Parked.class, call -> {
             if (call.is("waiting") && !released.getAndSet(true)) {
                 time.pass(MINUTE);
             }
@@ -126,7 +126,7 @@ class AttemptLimitProblemTest extends VirtualScene {
             return call.proceed();
         };
 
-        assertThat(problems(Intercepted.store(connect(), EventAttempts.class, counting)))
+        assertThat(problems(Intercepted.store(Storage.of(connect()), EventAttempts.class, counting)))
                 .isEmpty();
         assertThat(queries).hasValue(0);
 
@@ -136,7 +136,7 @@ class AttemptLimitProblemTest extends VirtualScene {
             append(node, "healthy");
             time.pass(SECOND);
         }
-        assertThat(problems(Intercepted.store(connect(), EventAttempts.class, counting)))
+        assertThat(problems(Intercepted.store(Storage.of(connect()), EventAttempts.class, counting)))
                 .singleElement()
                 .satisfies(problem ->
                         assertThat(problem.remedy()).contains("three days").doesNotContain("maxAttempts"));
@@ -160,11 +160,11 @@ class AttemptLimitProblemTest extends VirtualScene {
     }
 
     private List<Problem> problems() {
-        return problems(connect());
+        return problems(Storage.of(connect()));
     }
 
-    private static List<Problem> problems(Store<MemoryTransaction> store) {
-        Fanout<MemoryTransaction> tool = Fanout.builder(store).build();
+    private static List<Problem> problems(Storage<MemoryTransaction> store) {
+        Fanout<MemoryTransaction> tool = Fanout.builder(store.asStore()).build();
         Status status = tool.status();
         return tool.inspect().problems(status);
     }

@@ -14,6 +14,7 @@ import dev.fanout.internal.store.Lag.Lane;
 import dev.fanout.internal.store.Lag.OfHistory;
 import dev.fanout.internal.store.Lag.Place;
 import dev.fanout.internal.store.Lag.Reading;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
@@ -145,7 +146,10 @@ class BacklogLagTest {
 
     private Fanout<MemoryTransaction> fanout(int auditLane) {
         return Fanout.builder(Intercepted.store(
-                        database.connect(time), Lag.class, call -> call.is("read") ? reading : call.proceed()))
+                                Storage.of(database.connect(time)),
+                                Lag.class,
+                                call -> call.is("read") ? reading : call.proceed())
+                        .asStore())
                 .stream("assets", s -> s.entities("asset"))
                 .stream("audit", s -> s.lane(auditLane))
                 .child("search", c -> c.of("assets").projection(event -> Outcome.applied()))

@@ -19,6 +19,7 @@ import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.State;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.StartRefusedException;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.util.ArrayList;
 import java.util.List;
@@ -120,7 +121,7 @@ class BesideTest extends ShelfScene {
     }
 
     private boolean isUnowned(String child) {
-        return database.connect().leases().survey().leases().stream()
+        return Storage.of(database.connect()).leases().survey().leases().stream()
                 .filter(held -> held.resource().startsWith("child/" + child))
                 .allMatch(held -> held.node().isEmpty());
     }

@@ -13,6 +13,7 @@ import dev.fanout.Projection;
 import dev.fanout.Settings;
 import dev.fanout.internal.append.PartitionFunction;
 import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -168,7 +169,7 @@ class BlameTest extends FailingScene {
     }
 
     private String inAnotherPartitionThan(String id) {
-        Layout.Stream stream = database.connect(time.another()).leases().survey().layout().stream("assets")
+        Layout.Stream stream = Storage.of(database.connect(time.another())).leases().survey().layout().stream("assets")
                 .orElseThrow();
         return Stream.of("a", "b", "c", "d", "e")
                 .filter(other -> PartitionFunction.partition(entity(other), stream)

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.InstanceSpec;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.store.Log;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.virtual.ReadingStore;
 import java.time.Duration;
@@ -19,8 +19,8 @@ class CatchUpPaceTest extends QueueScene {
     private int most = Integer.MAX_VALUE;
 
     @Override
-    Store<MemoryTransaction> connect() {
-        return new ReadingStore<>(super.connect(), (log, partition, from, limit, bytes, delay) -> {
+    Storage<MemoryTransaction> connect() {
+        return ReadingStore.around(super.connect(), (log, partition, from, limit, bytes, delay) -> {
             Log.Batch slab = log.read(partition, from, limit, bytes, delay);
             if (slab.records().size() > most) {
                 throw new StoreUnavailableException("no answer in time", new IllegalStateException());

@@ -16,7 +16,7 @@ import dev.fanout.Settings;
 import dev.fanout.internal.store.Log;
 import dev.fanout.internal.store.LogProbes;
 import dev.fanout.internal.store.LogRecord;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.virtual.ReadingStore;
 import java.time.Duration;
@@ -72,7 +72,10 @@ class CheckpointIntervalTest extends VirtualScene {
 
     @Test
     void a_transactional_projection_checkpoints_every_batch() throws Exception {
-        traffic(start(node(connect(), HOURLY, child -> child.transactional(deliveries.inTransaction()))), 50, GAP);
+        traffic(
+                start(node(Storage.of(connect()), HOURLY, child -> child.transactional(deliveries.inTransaction()))),
+                50,
+                GAP);
 
         assertThat(checkpoints).isEqualTo(50);
     }
@@ -89,7 +92,7 @@ class CheckpointIntervalTest extends VirtualScene {
     @ValueSource(booleans = {false, true})
     void a_waiter_triggers_the_checkpoint(boolean remote) throws Exception {
         Fanout<MemoryTransaction> owner = started(HOURLY);
-        Fanout<MemoryTransaction> caller = remote ? node(connect(), HOURLY) : owner;
+        Fanout<MemoryTransaction> caller = remote ? node(Storage.of(connect()), HOURLY) : owner;
         Appended last = deferring(owner);
 
         assertThat(caller.awaitApplied("search", last, Duration.ofMillis(50))).isEqualTo(Applied.APPLIED);
@@ -118,7 +121,7 @@ class CheckpointIntervalTest extends VirtualScene {
     @Test
     void a_lost_listener_connection_repeats_nothing() throws Exception {
         DeafenedStore store = new DeafenedStore(connect());
-        Fanout<MemoryTransaction> fanout = start(node(store, HOURLY));
+        Fanout<MemoryTransaction> fanout = start(node(Storage.of(store), HOURLY));
         deferring(fanout);
 
         store.deafen();
@@ -142,7 +145,8 @@ class CheckpointIntervalTest extends VirtualScene {
 
     @Test
     void a_rebuild_marks_events_of_the_pending_checkpoint_as_replayed() throws Exception {
-        Fanout<MemoryTransaction> fanout = start(node(connect(), HOURLY, child -> child.projection(new Resettable())));
+        Fanout<MemoryTransaction> fanout =
+                start(node(Storage.of(connect()), HOURLY, child -> child.projection(new Resettable())));
         deferring(fanout);
 
         fanout.rebuilds().start("search");
@@ -165,7 +169,7 @@ class CheckpointIntervalTest extends VirtualScene {
                             "assets", s -> s.entities("asset").partitions(1))
                     .build());
         }
-        Store<MemoryTransaction> store = Intercepted.store(connect(), Log.class, recording);
+        Storage<MemoryTransaction> store = Intercepted.store(Storage.of(connect()), Log.class, recording);
         Fanout<MemoryTransaction> fanout = start(node(Intercepted.store(store, LogProbes.class, recording), HOURLY));
         deferring(fanout);
         calls.clear();
@@ -180,15 +184,16 @@ class CheckpointIntervalTest extends VirtualScene {
     @Test
     void a_publication_that_is_undone_between_two_batches_loses_no_event() throws Exception {
         List<LogRecord> undone = new ArrayList<>();
-        Store<MemoryTransaction> store = new ReadingStore<>(connect(), (log, partition, from, limit, bytes, delay) -> {
-            Log.Batch slab = log.read(partition, from, limit, bytes, delay);
-            if (from != 20 || slab.records().size() < 2 || !undone.isEmpty()) {
-                return slab;
-            }
-            LogRecord other = slab.records().get(1);
-            undone.add(new LogRecord(20, other.committedAt(), other.entityNo(), other.size(), other.event()));
-            return new Log.Batch(undone, slab.dueIn());
-        });
+        Storage<MemoryTransaction> store =
+                ReadingStore.around(Storage.of(connect()), (log, partition, from, limit, bytes, delay) -> {
+                    Log.Batch slab = log.read(partition, from, limit, bytes, delay);
+                    if (from != 20 || slab.records().size() < 2 || !undone.isEmpty()) {
+                        return slab;
+                    }
+                    LogRecord other = slab.records().get(1);
+                    undone.add(new LogRecord(20, other.committedAt(), other.entityNo(), other.size(), other.event()));
+                    return new Log.Batch(undone, slab.dueIn());
+                });
         // Another node relays, so that the cursor reads the log.
         Fanout<MemoryTransaction> relay = start(Fanout.builder(connect()).stream(
                         "assets", s -> s.entities("asset").partitions(1))
@@ -210,16 +215,18 @@ class CheckpointIntervalTest extends VirtualScene {
     @Test
     void a_gate_commit_does_not_pass_an_event_in_an_undone_page() throws Exception {
         List<LogRecord> undone = new ArrayList<>();
-        Store<MemoryTransaction> store = new ReadingStore<>(connect(), (log, partition, from, limit, bytes, delay) -> {
-            Log.Batch slab = log.read(partition, from, limit, bytes, delay);
-            if (from != 20 || slab.records().size() < 2 || !undone.isEmpty()) {
-                return slab;
-            }
-            LogRecord applied =
-                    log.read(partition, 0, 1, bytes, delay).records().get(0);
-            undone.add(new LogRecord(20, applied.committedAt(), applied.entityNo(), applied.size(), applied.event()));
-            return new Log.Batch(undone, slab.dueIn());
-        });
+        Storage<MemoryTransaction> store =
+                ReadingStore.around(Storage.of(connect()), (log, partition, from, limit, bytes, delay) -> {
+                    Log.Batch slab = log.read(partition, from, limit, bytes, delay);
+                    if (from != 20 || slab.records().size() < 2 || !undone.isEmpty()) {
+                        return slab;
+                    }
+                    LogRecord applied =
+                            log.read(partition, 0, 1, bytes, delay).records().get(0);
+                    undone.add(new LogRecord(
+                            20, applied.committedAt(), applied.entityNo(), applied.size(), applied.event()));
+                    return new Log.Batch(undone, slab.dueIn());
+                });
         Fanout<MemoryTransaction> relay = start(Fanout.builder(connect()).stream(
                         "assets", s -> s.entities("asset").partitions(1))
                 .build());
@@ -272,7 +279,7 @@ class CheckpointIntervalTest extends VirtualScene {
     }
 
     private Fanout<MemoryTransaction> started(Settings settings) {
-        return start(node(connect(), settings));
+        return start(node(Storage.of(connect()), settings));
     }
 
     private Fanout<MemoryTransaction> start(Fanout<MemoryTransaction> fanout) {
@@ -281,13 +288,14 @@ class CheckpointIntervalTest extends VirtualScene {
         return fanout;
     }
 
-    private Fanout<MemoryTransaction> node(Store<MemoryTransaction> store, Settings settings) {
+    private Fanout<MemoryTransaction> node(Storage<MemoryTransaction> store, Settings settings) {
         return node(store, settings, child -> child.projection(deliveries));
     }
 
     private Fanout<MemoryTransaction> node(
-            Store<MemoryTransaction> store, Settings settings, UnaryOperator<ChildSpec<MemoryTransaction>> target) {
-        return Fanout.builder(store).stream("assets", s -> s.entities("asset").partitions(1))
+            Storage<MemoryTransaction> store, Settings settings, UnaryOperator<ChildSpec<MemoryTransaction>> target) {
+        return Fanout.builder(store.asStore()).stream(
+                        "assets", s -> s.entities("asset").partitions(1))
                 .child("search", child -> target.apply(child.of("assets")))
                 .settings(settings)
                 .listener(new FanoutListener() {

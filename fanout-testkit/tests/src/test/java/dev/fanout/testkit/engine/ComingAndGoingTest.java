@@ -20,6 +20,7 @@ import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
 import dev.fanout.UnknownChildException;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -240,8 +241,13 @@ class ComingAndGoingTest {
             applied(first, "changed");
         }
         first.close();
-        StreamPartition at =
-                database.connect().leases().survey().heads().keySet().iterator().next();
+        StreamPartition at = Storage.of(database.connect())
+                .leases()
+                .survey()
+                .heads()
+                .keySet()
+                .iterator()
+                .next();
         database.removeRecords(at, 1, 3);
         Deliveries all = new Deliveries();
         Fanout<MemoryTransaction> fanout = started(b -> b);
@@ -278,7 +284,7 @@ class ComingAndGoingTest {
     }
 
     private boolean isFree(String resource) {
-        return database.connect().leases().survey().leases().stream()
+        return Storage.of(database.connect()).leases().survey().leases().stream()
                 .noneMatch(
                         held -> held.resource().equals(resource) && held.node().isPresent());
     }

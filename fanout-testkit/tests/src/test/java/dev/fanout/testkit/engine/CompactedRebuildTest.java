@@ -18,6 +18,7 @@ import dev.fanout.Rebuilds.Option;
 import dev.fanout.Settings;
 import dev.fanout.Status;
 import dev.fanout.TransactionalProjection;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.time.Instant;
@@ -204,7 +205,7 @@ class CompactedRebuildTest extends VirtualScene {
     private void expireLogs() {
         node.start();
         time.pass(MINUTE);
-        connect()
+        Storage.of(connect())
                 .leases()
                 .survey()
                 .heads()

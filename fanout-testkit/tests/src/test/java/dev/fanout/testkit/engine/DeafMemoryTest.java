@@ -9,7 +9,7 @@ import dev.fanout.Applied;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.internal.store.Log;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
@@ -31,12 +31,14 @@ class DeafMemoryTest {
     @ParameterizedTest(name = "another comes: {0}")
     @CsvSource({"false, 0", "true, 1"})
     void a_delay_child_is_served_from_memory_until_another_cursor_comes(boolean comes, int reads) throws Exception {
-        Store<MemoryTransaction> store = new ReadingStore<>(ears, (log, partition, from, limit, bytes, delay) -> {
-            Log.Batch slab = log.read(partition, from, limit, bytes, delay);
-            readWhenDue += delay.isZero() ? 0 : slab.records().size();
-            return slab;
-        });
-        try (Fanout<MemoryTransaction> fanout = Fanout.builder(store).stream("assets", s -> s.entities("asset"))
+        Storage<MemoryTransaction> store =
+                ReadingStore.around(Storage.of(ears), (log, partition, from, limit, bytes, delay) -> {
+                    Log.Batch slab = log.read(partition, from, limit, bytes, delay);
+                    readWhenDue += delay.isZero() ? 0 : slab.records().size();
+                    return slab;
+                });
+        try (Fanout<MemoryTransaction> fanout = Fanout.builder(store.asStore()).stream(
+                        "assets", s -> s.entities("asset"))
                 .child("now", c -> c.of("assets").projection(event -> Outcome.applied()))
                 .child(
                         "later",

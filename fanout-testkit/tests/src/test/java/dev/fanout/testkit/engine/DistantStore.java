@@ -4,7 +4,7 @@ package dev.fanout.testkit.engine;
 import dev.fanout.internal.runtime.BackgroundCall;
 import dev.fanout.internal.store.Cursors;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.virtual.VirtualPlatform;
@@ -27,10 +27,10 @@ final class DistantStore {
         this.trip = trip;
     }
 
-    static Store<MemoryTransaction> connect(MemoryDatabase database, VirtualPlatform time, Duration trip) {
+    static Storage<MemoryTransaction> connect(MemoryDatabase database, VirtualPlatform time, Duration trip) {
         DistantStore distant = new DistantStore(time, trip);
         Platform platform = (Platform) Intercepted.proxy(Platform.class, time, distant::postponeBackgroundCall);
-        return Intercepted.store(database.connect(platform), Cursors.class, distant::addRoundTrip);
+        return Intercepted.store(Storage.of(database.connect(platform)), Cursors.class, distant::addRoundTrip);
     }
 
     private Object postponeBackgroundCall(Intercepted.Call call) throws Throwable {

@@ -16,6 +16,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Status;
 import dev.fanout.VersionConflictException;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.util.ArrayList;
@@ -265,7 +266,7 @@ class EngineTest extends ThreadedScene {
                 .filter(one -> one.head() > 0)
                 .findFirst()
                 .orElseThrow();
-        return database.connect().leases().survey().heads().keySet().stream()
+        return Storage.of(database.connect()).leases().survey().heads().keySet().stream()
                 .filter(at -> at.partition() == child.partition())
                 .findFirst()
                 .orElseThrow();

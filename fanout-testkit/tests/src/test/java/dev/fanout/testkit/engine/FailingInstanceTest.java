@@ -8,7 +8,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Queue.State;
 import dev.fanout.Settings;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.List;
@@ -29,9 +29,9 @@ class FailingInstanceTest extends QueueScene {
     private DeafenedStore store;
 
     @Override
-    Store<MemoryTransaction> connect() {
+    Storage<MemoryTransaction> connect() {
         store = new DeafenedStore(database.connect(time.another()));
-        return store;
+        return Storage.of(store);
     }
 
     @BeforeEach
@@ -179,7 +179,8 @@ class FailingInstanceTest extends QueueScene {
         queue.remove("a");
         time.pass(Duration.ofSeconds(2));
 
-        assertThat(database.connect(time).queues().blocks().of(QUEUE, 0)).isEmpty();
+        assertThat(Storage.of(database.connect(time)).queues().blocks().of(QUEUE, 0))
+                .isEmpty();
     }
 
     @Test

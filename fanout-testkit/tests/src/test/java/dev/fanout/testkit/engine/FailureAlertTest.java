@@ -10,7 +10,9 @@ import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Status.Problem;
+import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.Lag.Failed;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.net.ConnectException;
 import java.sql.SQLException;
@@ -84,8 +86,11 @@ class FailureAlertTest extends VirtualScene {
     @Test
     void the_failure_of_an_earlier_release_gets_no_facts_of_the_previous_failure() {
         problemOf(event -> Outcome.failed(new NullPointerException()), EntityRef.of("asset", "7"));
-        int mail = connect().attachments().all().get(0).attachment().no();
-        connect().lag().failed(List.of(new Failed(mail, 0, "java.net.ConnectException")));
+        int mail = Storage.of(connect()).attachments().all().get(0).attachment().no();
+        Storage.of(connect())
+                .failureFacts()
+                .failed(List.of(new FailureFacts.Failure(
+                        new Failed(mail, 0, "java.net.ConnectException"), FailureFacts.Kind.OTHER, null)));
 
         assertThat(problems()).singleElement().satisfies(problem -> {
             assertThat(problem.kind()).isEqualTo("store_down");

@@ -7,7 +7,7 @@ import dev.fanout.Append;
 import dev.fanout.Fanout;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.store.Outbox;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.virtual.VirtualPlatform;
@@ -24,7 +24,7 @@ class FirstLookTest {
     @Test
     void a_relay_that_can_not_look_through_the_whole_outbox_publishes_what_is_new() {
         Shelf shelf = new Shelf();
-        Fanout<MemoryTransaction> fanout = Fanout.builder(tooSlowForAFullLook()).stream(
+        Fanout<MemoryTransaction> fanout = Fanout.builder(tooSlowForAFullLook().asStore()).stream(
                         "assets", s -> s.entities("asset"))
                 .child("shelf", c -> c.of("assets").selfGated(shelf))
                 .build();
@@ -37,8 +37,8 @@ class FirstLookTest {
         assertThat(time.passUntil(() -> !shelf.contents().isEmpty(), most)).isLessThan(most);
     }
 
-    private Store<MemoryTransaction> tooSlowForAFullLook() {
-        return Intercepted.store(database.connect(time), Outbox.class, call -> {
+    private Storage<MemoryTransaction> tooSlowForAFullLook() {
+        return Intercepted.store(Storage.of(database.connect(time)), Outbox.class, call -> {
             if (call.is("publish") && ((Outbox.Request) call.arguments()[0]).full()) {
                 time.pass(Duration.ofSeconds(10));
                 throw new StoreUnavailableException("no answer in time", null);

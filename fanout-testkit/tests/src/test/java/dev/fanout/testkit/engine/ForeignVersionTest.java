@@ -15,6 +15,7 @@ import dev.fanout.Projection;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
 import dev.fanout.Status;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
@@ -139,7 +140,7 @@ class ForeignVersionTest extends ThreadedScene {
                 .build());
         fanout.children().detach("cache");
         try (var store = database.connect()) {
-            store.attachments().sweep(100);
+            Storage.of(store).attachments().sweep(100);
         }
         fanout.children().attach("cache");
         fanout.start();
@@ -170,8 +171,8 @@ class ForeignVersionTest extends ThreadedScene {
         fanout.repartition("assets", 2);
         // Another node passes the barrier before this one leases a new partition, so the cursor is its first owner.
         try (var store = database.connect(time.another())) {
-            var attachment = store.attachments().all().get(0).attachment();
-            assertThat(store.repartitioning().pass(attachment, 0)).isTrue();
+            var attachment = Storage.of(store).attachments().all().get(0).attachment();
+            assertThat(Storage.of(store).repartitioning().pass(attachment, 0)).isTrue();
         }
         time.pass(Duration.ofMinutes(1));
 

@@ -16,6 +16,7 @@ import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
@@ -189,15 +190,16 @@ class HistoryRetentionTest {
     }
 
     private FanoutBuilder<MemoryTransaction> node(Settings settings) {
-        return Fanout.builder(Intercepted.store(database.connect(time.another()), History.class, call -> {
-                    if (call.is("expire")) {
-                        batches.add((Long) call.arguments()[3]);
-                        if (pruningFails) {
-                            throw new StoreUnavailableException("the statement timed out", null);
-                        }
-                    }
-                    return call.proceed();
-                }))
+        return Fanout.builder(Intercepted.store(Storage.of(database.connect(time.another())), History.class, call -> {
+                            if (call.is("expire")) {
+                                batches.add((Long) call.arguments()[3]);
+                                if (pruningFails) {
+                                    throw new StoreUnavailableException("the statement timed out", null);
+                                }
+                            }
+                            return call.proceed();
+                        })
+                        .asStore())
                 .settings(settings)
                 .stream("assets", s -> s.entities("asset"))
                 .stream("jobs", s -> s.entities("job"));

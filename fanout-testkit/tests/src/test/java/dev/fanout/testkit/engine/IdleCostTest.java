@@ -13,11 +13,9 @@ import dev.fanout.Outcome;
 import dev.fanout.Queue;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.store.Claims;
-import dev.fanout.internal.store.InstanceProbes;
 import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.Outbox;
-import dev.fanout.internal.store.SelectiveClaims;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.Timers;
 import dev.fanout.testkit.FaultyStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -42,7 +40,7 @@ class IdleCostTest extends VirtualScene {
     private final List<String> calls = new ArrayList<>();
     private final List<String> reportedDead = new ArrayList<>();
     private final Deliveries deliveries = new Deliveries();
-    private final Fanout<MemoryTransaction> api = build(connect());
+    private final Fanout<MemoryTransaction> api = build(Storage.of(connect()));
     private boolean surveysFail;
     private int handled;
 
@@ -86,7 +84,7 @@ class IdleCostTest extends VirtualScene {
             idle(i);
             int before = deliveries.count();
             try (MemoryTransaction tx = database.begin()) {
-                Instant now = connect().retention().now();
+                Instant now = Storage.of(connect()).retention().now();
                 api.schedule(tx, "key", now.plus(dueIn), Append.to("asset", "1").event("expired", null));
                 tx.commit();
             }
@@ -99,7 +97,7 @@ class IdleCostTest extends VirtualScene {
     @Test
     void an_idle_relay_reaches_the_pause_of_a_faulty_store_within_one_poll_interval() {
         FaultyStore<MemoryTransaction> faulty = FaultyStore.around(connect());
-        start(faulty);
+        start(Storage.of(faulty));
         CountDownLatch paused = faulty.stopRelay();
 
         // The pause would block the only thread. An interrupt ends it.
@@ -138,8 +136,8 @@ class IdleCostTest extends VirtualScene {
     @ParameterizedTest
     @ValueSource(strings = {"new", "expired lease", "extended lease", "delayed"})
     void an_idle_consumer_finds_an_item_within_one_poll_interval(String kind) {
-        Queue queue = start(connect()).queue("jobs");
-        consume(build(connect()));
+        Queue queue = start(Storage.of(connect())).queue("jobs");
+        consume(build(Storage.of(connect())));
         Duration wait = kind.equals("new") ? Duration.ZERO : Duration.ofSeconds(4);
         for (int i = 0; i < REPETITIONS; i++) {
             idle(i);
@@ -159,21 +157,22 @@ class IdleCostTest extends VirtualScene {
 
     @Test
     void an_idle_consumer_reports_each_dead_item_of_another_process_after_a_discard() {
-        start(connect());
-        consume(build(connect(), new FanoutListener() {
+        start(Storage.of(connect()));
+        consume(build(Storage.of(connect()), new FanoutListener() {
             @Override
             public void itemDead(String queue, String tenant, String instance, String cause) {
                 reportedDead.add(cause);
             }
         }));
-        Claims claims = connect().claims();
+        Claims claims = Storage.of(connect()).claims();
         List<Long> instance = List.of(
                 claims.line("jobs", EntityRef.DEFAULT_TENANT, "a").orElseThrow().no());
         for (String cause : List.of("first", "second")) {
             append(api, "1");
             time.settle();
             claims.hold(
-                    claims.claimPlain(instance, 1, MINUTE), new Claims.Holding(false, Duration.ZERO, true, 0, cause));
+                    claims.claimInBulk(instance, 1, MINUTE).claims(),
+                    new Claims.Holding(false, Duration.ZERO, true, 0, cause));
             idle(0);
             api.queue("jobs").discard(api.queue("jobs").dead("a", 1));
             idle(0);
@@ -182,10 +181,9 @@ class IdleCostTest extends VirtualScene {
         assertThat(reportedDead).containsExactly("first", "second");
     }
 
-    private Store<MemoryTransaction> recording() {
-        Store<MemoryTransaction> store = connect();
-        for (Class<?> part : List.of(
-                Leases.class, Outbox.class, Timers.class, Claims.class, InstanceProbes.class, SelectiveClaims.class)) {
+    private Storage<MemoryTransaction> recording() {
+        Storage<MemoryTransaction> store = Storage.of(connect());
+        for (Class<?> part : List.of(Leases.class, Outbox.class, Timers.class, Claims.class)) {
             store = Intercepted.store(store, part, call -> {
                 calls.add(call.method().getName());
                 if (surveysFail && part == Leases.class && call.is("survey")) {
@@ -197,19 +195,20 @@ class IdleCostTest extends VirtualScene {
         return store;
     }
 
-    private Fanout<MemoryTransaction> build(Store<MemoryTransaction> store) {
+    private Fanout<MemoryTransaction> build(Storage<MemoryTransaction> store) {
         return build(store, new FanoutListener() {});
     }
 
-    private Fanout<MemoryTransaction> build(Store<MemoryTransaction> store, FanoutListener listener) {
-        return Fanout.builder(store).stream("assets", s -> s.entities("asset").partitions(1))
+    private Fanout<MemoryTransaction> build(Storage<MemoryTransaction> store, FanoutListener listener) {
+        return Fanout.builder(store.asStore()).stream(
+                        "assets", s -> s.entities("asset").partitions(1))
                 .child("search", c -> c.of("assets").projection(deliveries))
                 .child("jobs", c -> c.of("assets").queue())
                 .listener(listener)
                 .build();
     }
 
-    private Fanout<MemoryTransaction> start(Store<MemoryTransaction> store) {
+    private Fanout<MemoryTransaction> start(Storage<MemoryTransaction> store) {
         Fanout<MemoryTransaction> fanout = build(store);
         fanout.start();
         idle(0);

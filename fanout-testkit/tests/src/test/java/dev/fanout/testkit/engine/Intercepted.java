@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.engine;
 
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
+import dev.fanout.testkit.internal.Parts;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.Arrays;
 
 /** Puts a test between the engine and one part of its store, to hold up, fail or add to a call. */
 final class Intercepted {
@@ -40,14 +42,11 @@ final class Intercepted {
     private Intercepted() {}
 
     /** The store, with every call of the part, such as its {@code Outbox}, going to the interceptor. */
-    @SuppressWarnings("unchecked")
-    static Store<MemoryTransaction> store(Store<MemoryTransaction> store, Class<?> part, Interceptor interceptor) {
-        return (Store<MemoryTransaction>) proxy(Store.class, store, call -> {
-            if (call.is("extension") && call.arguments()[0] == part) {
-                return store.extension(part).map(extension -> proxy(part, extension, interceptor));
-            }
-            return call.method().getReturnType() == part ? proxy(part, call.proceed(), interceptor) : call.proceed();
-        });
+    static Storage<MemoryTransaction> store(Storage<MemoryTransaction> store, Class<?> part, Interceptor interceptor) {
+        if (Arrays.stream(Storage.class.getRecordComponents()).noneMatch(each -> each.getType() == part)) {
+            throw new AssertionError("Storage has no required part " + part);
+        }
+        return Parts.map(store, (type, own) -> type == part ? proxy(part, own, interceptor) : own);
     }
 
     static Object proxy(Class<?> type, Object target, Interceptor interceptor) {

@@ -10,7 +10,7 @@ import dev.fanout.Rebuild;
 import dev.fanout.Status;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.store.History;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.List;
@@ -66,8 +66,8 @@ class InterruptedRebuildTest extends VirtualScene {
     }
 
     /** Crashes the database once, and loses every commit that was not flushed. */
-    private Store<MemoryTransaction> crashingAfterTheBackfill() {
-        return Intercepted.store(connect(), History.class, call -> {
+    private Storage<MemoryTransaction> crashingAfterTheBackfill() {
+        return Intercepted.store(Storage.of(connect()), History.class, call -> {
             boolean completes = call.is("move") && ((History.Place) call.arguments()[4]).through() && !crashed;
             if (!completes) {
                 return call.proceed();
@@ -81,8 +81,8 @@ class InterruptedRebuildTest extends VirtualScene {
     }
 
     /** Keeps the rebuild running, because partition 1 can never store its progress. */
-    private Store<MemoryTransaction> stallingPartitionOne() {
-        return Intercepted.store(connect(), History.class, call -> {
+    private Storage<MemoryTransaction> stallingPartitionOne() {
+        return Intercepted.store(Storage.of(connect()), History.class, call -> {
             if (call.is("move") && call.arguments()[2].equals(1)) {
                 throw new StoreUnavailableException("the connection was lost", null);
             }
@@ -90,15 +90,16 @@ class InterruptedRebuildTest extends VirtualScene {
         });
     }
 
-    private Fanout<MemoryTransaction> start(Store<MemoryTransaction> store, int partitions) {
+    private Fanout<MemoryTransaction> start(Storage<MemoryTransaction> store, int partitions) {
         Fanout<MemoryTransaction> fanout = node(store, partitions);
         fanout.start();
         time.pass(Duration.ofSeconds(3));
         return fanout;
     }
 
-    private Fanout<MemoryTransaction> node(Store<MemoryTransaction> store, int partitions) {
-        return Fanout.builder(store).stream("assets", s -> s.entities("asset").partitions(partitions))
+    private Fanout<MemoryTransaction> node(Storage<MemoryTransaction> store, int partitions) {
+        return Fanout.builder(store.asStore()).stream(
+                        "assets", s -> s.entities("asset").partitions(partitions))
                 .child("shelf", c -> c.of("assets").selfGated(shelf))
                 .build();
     }

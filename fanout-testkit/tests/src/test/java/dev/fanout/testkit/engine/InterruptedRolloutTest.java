@@ -10,9 +10,9 @@ import dev.fanout.Filter;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.store.DeclaredDelays;
+import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.FilterHistories;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -59,10 +59,10 @@ class InterruptedRolloutTest extends VirtualScene {
     @Test
     void a_node_still_shortens_the_delay_after_it_failed_to_store_its_own() {
         AtomicBoolean failing = new AtomicBoolean(true);
-        Fanout<MemoryTransaction> old = start(connect(), child -> child.delay(HOUR));
+        Fanout<MemoryTransaction> old = start(Storage.of(connect()), child -> child.delay(HOUR));
         time.pass(SECOND);
         start(
-                Intercepted.store(connect(), DeclaredDelays.class, call -> {
+                Intercepted.store(Storage.of(connect()), Attachments.class, call -> {
                     if (call.is("adoptDelay") && failing.getAndSet(false)) {
                         old.children().delay("view", HOUR);
                         throw new StoreUnavailableException("the connection was lost", null);
@@ -77,7 +77,7 @@ class InterruptedRolloutTest extends VirtualScene {
         old.close();
         time.pass(MINUTE);
 
-        assertThat(connect()
+        assertThat(Storage.of(connect())
                         .leases()
                         .survey()
                         .layout()
@@ -89,7 +89,7 @@ class InterruptedRolloutTest extends VirtualScene {
 
     @Test
     void a_child_that_an_old_node_reattaches_receives_the_added_type() {
-        Fanout<MemoryTransaction> narrow = start(connect(), child -> child.filter(Filter.type("noted")));
+        Fanout<MemoryTransaction> narrow = start(Storage.of(connect()), child -> child.filter(Filter.type("noted")));
         Fanout<MemoryTransaction> wide = startWide();
         narrow.children().detach("view");
         narrow.children().attach("view");
@@ -108,7 +108,7 @@ class InterruptedRolloutTest extends VirtualScene {
         AtomicBoolean stalling = new AtomicBoolean(true);
         VirtualPlatform platform = time.another();
         Fanout<MemoryTransaction> wide = start(
-                Intercepted.store(database.connect(platform), FilterHistories.class, call -> {
+                Intercepted.store(Storage.of(database.connect(platform)), FilterHistories.class, call -> {
                     if (call.is("markIncomplete") && stalling.getAndSet(false)) {
                         narrow.rebuilds().start("view");
                         platform.stop();
@@ -130,7 +130,7 @@ class InterruptedRolloutTest extends VirtualScene {
 
     @Test
     void the_status_shows_a_switch_that_a_shortened_delay_postpones() {
-        Fanout<MemoryTransaction> fanout = start(connect(), child -> child.delay(HOUR));
+        Fanout<MemoryTransaction> fanout = start(Storage.of(connect()), child -> child.delay(HOUR));
         fanout.rebuilds().start("view", Rebuilds.Option.BESIDE);
         fanout.children().pause("view");
         fanout.children().delay("view", SECOND);
@@ -154,7 +154,7 @@ class InterruptedRolloutTest extends VirtualScene {
 
     private Fanout<MemoryTransaction> rollBackAndMissAnEvent() {
         startWide().close();
-        Fanout<MemoryTransaction> narrow = start(connect(), child -> child.filter(Filter.type("changed")));
+        Fanout<MemoryTransaction> narrow = start(Storage.of(connect()), child -> child.filter(Filter.type("changed")));
         try (MemoryTransaction tx = database.begin()) {
             narrow.append(tx, Append.to("asset", "a").event("noted", null));
             tx.commit();
@@ -167,12 +167,12 @@ class InterruptedRolloutTest extends VirtualScene {
     }
 
     private Fanout<MemoryTransaction> startWide() {
-        return start(connect(), child -> child.filter(Filter.type("changed", "noted")));
+        return start(Storage.of(connect()), child -> child.filter(Filter.type("changed", "noted")));
     }
 
     private Fanout<MemoryTransaction> start(
-            Store<MemoryTransaction> store, UnaryOperator<ChildSpec<MemoryTransaction>> release) {
-        Fanout<MemoryTransaction> fanout = Fanout.builder(store).stream(
+            Storage<MemoryTransaction> store, UnaryOperator<ChildSpec<MemoryTransaction>> release) {
+        Fanout<MemoryTransaction> fanout = Fanout.builder(store.asStore()).stream(
                         "assets", stream -> stream.entities("asset").partitions(4))
                 .child("view", child -> release.apply(child.of("assets").projection(shelf)))
                 .build();

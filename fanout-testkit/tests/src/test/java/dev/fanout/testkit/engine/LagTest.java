@@ -10,7 +10,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Status;
 import dev.fanout.Status.State;
 import dev.fanout.internal.store.Outbox;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
@@ -40,8 +40,8 @@ class LagTest {
     private Fanout<MemoryTransaction> fanout;
 
     /** A store whose relay fails with whatever it does, for as long as it is told. */
-    private Store<MemoryTransaction> withBreakableRelay() {
-        return Intercepted.store(database.connect(time), Outbox.class, call -> {
+    private Storage<MemoryTransaction> withBreakableRelay() {
+        return Intercepted.store(Storage.of(database.connect(time)), Outbox.class, call -> {
             if (call.is("publish") && relayBroken) {
                 throw new IllegalStateException("the relay is broken");
             }
@@ -51,7 +51,7 @@ class LagTest {
 
     @BeforeEach
     void start() {
-        fanout = Fanout.builder(withBreakableRelay()).stream(
+        fanout = Fanout.builder(withBreakableRelay().asStore()).stream(
                         "assets", s -> s.entities("asset").partitions(2))
                 .child("search", c -> c.of("assets").fromBeginning().projection(search))
                 .child("graph", c -> c.of("assets").fromBeginning().projection(graph))

@@ -15,6 +15,7 @@ import dev.fanout.Fanout;
 import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.List;
@@ -100,7 +101,7 @@ class LastCallsTest extends ThreadedScene {
     void theNodeStillLeavesIfTheCallHangs() {
         assertThat(fanout.close(Duration.ofSeconds(2))).isFalse();
 
-        assertThat(database.connect().leases().survey().nodes()).isEmpty();
+        assertThat(Storage.of(database.connect()).leases().survey().nodes()).isEmpty();
     }
 
     @Test

@@ -11,7 +11,7 @@ import dev.fanout.Queue;
 import dev.fanout.Queue.Instance;
 import dev.fanout.Queue.State;
 import dev.fanout.internal.store.Queues;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
@@ -28,9 +28,10 @@ class LateInstancesTest extends ThreadedScene {
 
     @Test
     void one_that_is_registered_while_its_queue_learns_of_another_gets_what_was_there_before() throws Exception {
-        Fanout<MemoryTransaction> fanout = keep(Fanout.builder(interrupted()).stream("assets", s -> s.entities("asset"))
-                .child(QUEUE, c -> c.of("assets").queue())
-                .build());
+        Fanout<MemoryTransaction> fanout =
+                keep(Fanout.builder(interrupted().asStore()).stream("assets", s -> s.entities("asset"))
+                        .child(QUEUE, c -> c.of("assets").queue())
+                        .build());
         fanout.start();
         append(fanout, Append.to("asset", "a").event("asset.made", 1));
         awaitDrained(fanout);
@@ -46,8 +47,8 @@ class LateInstancesTest extends ThreadedScene {
     }
 
     /** Something happens once between the look at a queue's instances and that at those that are behind. */
-    private Store<MemoryTransaction> interrupted() {
-        return Intercepted.store(database.connect(), Queues.class, call -> {
+    private Storage<MemoryTransaction> interrupted() {
+        return Intercepted.store(Storage.of(database.connect()), Queues.class, call -> {
             if (call.is("behind")) {
                 between.getAndSet(() -> {}).run();
             }

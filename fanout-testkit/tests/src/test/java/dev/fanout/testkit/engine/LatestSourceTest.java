@@ -11,6 +11,7 @@ import dev.fanout.Filter;
 import dev.fanout.HistoryPolicy;
 import dev.fanout.Outcome;
 import dev.fanout.Status;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,7 +47,7 @@ class LatestSourceTest extends VirtualScene {
         save(shop, "price", "p1", kind.equals("onlyReminder") ? "reminded" : "saved");
         save(shop, "price", "p2", "saved");
         time.pass(MINUTE);
-        connect()
+        Storage.of(connect())
                 .leases()
                 .survey()
                 .heads()

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Append;
 import dev.fanout.Children.Child;
 import dev.fanout.Fanout;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -38,7 +39,7 @@ class LossBelowTest {
         time.pass(SECONDS);
         append(fanout, 6);
         time.pass(SECONDS);
-        StreamPartition at = database.connect(time.another()).leases().survey().heads().entrySet().stream()
+        StreamPartition at = Storage.of(database.connect(time.another())).leases().survey().heads().entrySet().stream()
                 .filter(head -> head.getValue() == 6)
                 .findFirst()
                 .orElseThrow()

@@ -10,7 +10,7 @@ import dev.fanout.FanoutBuilder;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.internal.store.Log;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -81,7 +81,7 @@ class ManyChildrenTest {
             this.time = VirtualPlatform.seeded(seed);
             this.database = MemoryDatabase.create(SteppingClock.over(time::nanoTime, Instant.EPOCH));
             try (Fanout<MemoryTransaction> nobody =
-                    builder(database.connect(time.another())).build()) {
+                    builder(Storage.of(database.connect(time.another()))).build()) {
                 nobody.start();
                 last = append(nobody);
                 time.pass(Duration.ofSeconds(10));
@@ -93,7 +93,7 @@ class ManyChildrenTest {
             MemoryStore store = database.connect(time);
             DeafenedStore ears = new DeafenedStore(store);
             FanoutBuilder<MemoryTransaction> builder =
-                    builder(new ReadingStore<>(ears, (log, partition, from, limit, bytes, delay) -> {
+                    builder(ReadingStore.around(Storage.of(ears), (log, partition, from, limit, bytes, delay) -> {
                         reads++;
                         Log.Batch slab = log.read(partition, from, limit, bytes, delay);
                         // a look at one record is no slab
@@ -129,8 +129,8 @@ class ManyChildrenTest {
             return reads - before;
         }
 
-        private static FanoutBuilder<MemoryTransaction> builder(Store<MemoryTransaction> store) {
-            return Fanout.builder(store).settings(SETTINGS).stream(
+        private static FanoutBuilder<MemoryTransaction> builder(Storage<MemoryTransaction> store) {
+            return Fanout.builder(store.asStore()).settings(SETTINGS).stream(
                     "assets", s -> s.entities("asset").partitions(1));
         }
 

@@ -9,9 +9,9 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Queue;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.store.InstanceProbes;
-import dev.fanout.internal.store.InstanceProbes.NextClaim;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.Claims.NextClaim;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.engine.Intercepted.Interceptor;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.simulation.Options;
@@ -31,7 +31,7 @@ class NextClaimTest extends VirtualScene {
 
     private final List<String> handled = new ArrayList<>();
     private final AtomicInteger calls = new AtomicInteger();
-    private final Fanout<MemoryTransaction> api = build(connect());
+    private final Fanout<MemoryTransaction> api = build(Storage.of(connect()));
     private final Queue queue = api.queue("jobs");
 
     @Test
@@ -100,7 +100,7 @@ class NextClaimTest extends VirtualScene {
 
     /** Enqueues three items, and starts a consumer that takes one at a time. */
     private void consume(Interceptor claimNext) {
-        Fanout<MemoryTransaction> node = build(intercepted(connect(), claimNext));
+        Fanout<MemoryTransaction> node = build(intercepted(Storage.of(connect()), claimNext));
         node.start();
         queue.register(InstanceSpec.of("worker").inFlight(1));
         append(api, "a", "b", "c");
@@ -114,13 +114,13 @@ class NextClaimTest extends VirtualScene {
                         .lease(LEASE));
     }
 
-    private static Store<MemoryTransaction> intercepted(Store<MemoryTransaction> store, Interceptor claimNext) {
+    private static Storage<MemoryTransaction> intercepted(Storage<MemoryTransaction> store, Interceptor claimNext) {
         return Intercepted.store(
-                store, InstanceProbes.class, call -> call.is("claimNext") ? claimNext.answer(call) : call.proceed());
+                store, Claims.class, call -> call.is("claimNext") ? claimNext.answer(call) : call.proceed());
     }
 
-    private static Fanout<MemoryTransaction> build(Store<MemoryTransaction> store) {
-        return Fanout.builder(store).stream("assets", s -> s.entities("asset"))
+    private static Fanout<MemoryTransaction> build(Storage<MemoryTransaction> store) {
+        return Fanout.builder(store.asStore()).stream("assets", s -> s.entities("asset"))
                 .child("jobs", c -> c.of("assets").queue())
                 .build();
     }

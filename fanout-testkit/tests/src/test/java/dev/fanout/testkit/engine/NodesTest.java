@@ -11,6 +11,7 @@ import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases.Held;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
@@ -79,9 +80,11 @@ class NodesTest extends ThreadedScene {
         Appended one = append(fanout, Append.to("asset", "1").event("made", null));
         assertThat(fanout.awaitApplied("search", one, LONG)).isEqualTo(Applied.APPLIED);
         MemoryStore thief = database.connect();
-        for (Held held : thief.leases().survey().leases()) {
-            Lease stolen =
-                    thief.leases().take(held.resource(), held.token(), 999).orElseThrow();
+        for (Held held : Storage.of(thief).leases().survey().leases()) {
+            Lease stolen = Storage.of(thief)
+                    .leases()
+                    .take(held.resource(), held.token(), 999)
+                    .orElseThrow();
             assertThat(stolen.token()).isGreaterThan(held.token());
         }
 

@@ -14,11 +14,11 @@ import dev.fanout.Settings;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.bridge.PeriodicWork;
 import dev.fanout.internal.store.PendingChanges;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
+import dev.fanout.testkit.internal.Parts;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.virtual.VirtualPlatform;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +43,8 @@ class PeriodicWorkerTest {
     @BeforeEach
     void start() {
         ScriptedResolver resolver = new ScriptedResolver();
-        FanoutBuilder<MemoryTransaction> builder = Fanout.builder(storeWith(resolver));
+        FanoutBuilder<MemoryTransaction> builder =
+                Fanout.builder(storeWith(resolver).asStore());
         EngineAccess.of(builder).periodicWork("resolver", resolver);
         fanout = builder
                 .settings(Settings.defaults().handlerTimeout(TIMEOUT).pollInterval(Duration.ofSeconds(1)))
@@ -65,15 +66,9 @@ class PeriodicWorkerTest {
         time.pass(TIMEOUT);
     }
 
-    @SuppressWarnings("unchecked")
-    private Store<MemoryTransaction> storeWith(PendingChanges changes) {
-        Store<MemoryTransaction> store = MemoryDatabase.create().connect(time);
-        return (Store<MemoryTransaction>) Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {Store.class},
-                (proxy, method, arguments) -> arguments != null && arguments[0] == PendingChanges.class
-                        ? Optional.of(changes)
-                        : method.invoke(store, arguments));
+    private Storage<MemoryTransaction> storeWith(PendingChanges changes) {
+        Storage<MemoryTransaction> store = Storage.of(MemoryDatabase.create().connect(time));
+        return Parts.with(store, PendingChanges.class, changes);
     }
 
     @AfterEach

@@ -9,7 +9,7 @@ import dev.fanout.Fanout;
 import dev.fanout.Queue;
 import dev.fanout.Queue.Instance;
 import dev.fanout.Settings;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
@@ -46,7 +46,7 @@ abstract class QueueScene {
         if (fanout != null) {
             fanout.close();
         }
-        fanout = Fanout.builder(connect())
+        fanout = Fanout.builder(connect().asStore())
                 .settings(Settings.defaults()
                         .retentionFloor(Duration.ofMinutes(1))
                         .undecidedFor(UNDECIDED))
@@ -60,8 +60,8 @@ abstract class QueueScene {
         time.pass(Duration.ofSeconds(3));
     }
 
-    Store<MemoryTransaction> connect() {
-        return database.connect(time.another());
+    Storage<MemoryTransaction> connect() {
+        return Storage.of(database.connect(time.another()));
     }
 
     void start() {

@@ -10,7 +10,7 @@ import dev.fanout.Filter;
 import dev.fanout.Settings;
 import dev.fanout.Subscriber;
 import dev.fanout.internal.store.Log;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.FaultyStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -42,7 +42,7 @@ class QuietStreamsTest extends VirtualScene {
 
         assertThat(deliveries.count()).isEqualTo(2);
         assertThat(streamsRead)
-                .containsExactly(connect().leases().survey().layout().stream("assets")
+                .containsExactly(Storage.of(connect()).leases().survey().layout().stream("assets")
                         .orElseThrow()
                         .no());
     }
@@ -122,13 +122,13 @@ class QuietStreamsTest extends VirtualScene {
     }
 
     private Fanout<MemoryTransaction> start(String node) {
-        Store<MemoryTransaction> store = Intercepted.store(connect(), Log.class, call -> {
+        Storage<MemoryTransaction> store = Intercepted.store(Storage.of(connect()), Log.class, call -> {
             if (call.is("read")) {
                 streamsRead.add(((StreamPartition) call.arguments()[0]).stream());
             }
             return call.proceed();
         });
-        Fanout<MemoryTransaction> fanout = Fanout.builder(FaultyStore.around(store))
+        Fanout<MemoryTransaction> fanout = Fanout.builder(FaultyStore.around(store.asStore()))
                 .settings(Settings.defaults().pollInterval(HOUR))
                 .stream("assets", stream -> stream.entities("asset"))
                 .stream("quiet", stream -> stream.entities("other"))

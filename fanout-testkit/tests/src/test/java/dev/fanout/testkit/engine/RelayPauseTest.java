@@ -10,7 +10,7 @@ import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.internal.store.Outbox;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.virtual.VirtualPlatform;
@@ -38,7 +38,7 @@ class RelayPauseTest {
     private final List<Long> commitTimes = new ArrayList<>();
     private final List<Double> delays = new ArrayList<>();
     private final Fanout<MemoryTransaction> fanout =
-            instance(Intercepted.store(database.connect(time), Outbox.class, this::publishSlowly));
+            instance(Intercepted.store(Storage.of(database.connect(time)), Outbox.class, this::publishSlowly));
     private Duration publicationTime = Duration.ofMillis(1);
     private int publications;
 
@@ -96,7 +96,7 @@ class RelayPauseTest {
     @ParameterizedTest(name = "from another process: {0}")
     @ValueSource(booleans = {false, true})
     void await_applied_ends_the_pause(boolean remote) {
-        Fanout<MemoryTransaction> caller = remote ? instance(database.connect(time.another())) : fanout;
+        Fanout<MemoryTransaction> caller = remote ? instance(Storage.of(database.connect(time.another()))) : fanout;
         appendAndWait(caller, 1, true);
         appendAtIntervals(400, () -> 0.0025);
 
@@ -175,8 +175,9 @@ class RelayPauseTest {
         return result;
     }
 
-    private Fanout<MemoryTransaction> instance(Store<MemoryTransaction> store) {
-        return Fanout.builder(store).stream("assets", s -> s.entities("asset").partitions(1))
+    private Fanout<MemoryTransaction> instance(Storage<MemoryTransaction> store) {
+        return Fanout.builder(store.asStore()).stream(
+                        "assets", s -> s.entities("asset").partitions(1))
                 .child("search", c -> c.of("assets").projection(this::handle))
                 .build();
     }

@@ -9,7 +9,7 @@ import dev.fanout.Settings;
 import dev.fanout.WakeMode;
 import dev.fanout.internal.store.Notifications;
 import dev.fanout.internal.store.Outbox;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.virtual.VirtualPlatform;
@@ -96,21 +96,23 @@ class RelayPollCountTest {
     }
 
     private void start(Settings settings) {
-        Store<MemoryTransaction> store = Intercepted.store(database.connect(platform), Outbox.class, call -> {
-            Object result = call.proceed();
-            if (result instanceof Outbox.Publication publication) {
-                polls++;
-                running = publication.running();
-            }
-            return result;
-        });
+        Storage<MemoryTransaction> store =
+                Intercepted.store(Storage.of(database.connect(platform)), Outbox.class, call -> {
+                    Object result = call.proceed();
+                    if (result instanceof Outbox.Publication publication) {
+                        polls++;
+                        running = publication.running();
+                    }
+                    return result;
+                });
         store = Intercepted.store(store, Notifications.class, call -> {
             if (call.method().getName().equals("listen")) {
                 hearer = (Notifications.Listener) call.arguments()[0];
             }
             return call.proceed();
         });
-        fanout = Fanout.builder(store).stream("assets", s -> s.entities("asset").partitions(1))
+        fanout = Fanout.builder(store.asStore()).stream(
+                        "assets", s -> s.entities("asset").partitions(1))
                 .child("search", c -> c.of("assets").projection(deliveries))
                 .settings(settings)
                 .build();

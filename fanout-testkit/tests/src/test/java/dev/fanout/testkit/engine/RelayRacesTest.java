@@ -7,7 +7,7 @@ import dev.fanout.Append;
 import dev.fanout.Fanout;
 import dev.fanout.Settings;
 import dev.fanout.internal.store.Outbox;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
@@ -22,7 +22,7 @@ class RelayRacesTest extends VirtualScene {
 
     @BeforeEach
     void start() {
-        Store<MemoryTransaction> store = Intercepted.store(connect(), Outbox.class, call -> {
+        Storage<MemoryTransaction> store = Intercepted.store(Storage.of(connect()), Outbox.class, call -> {
             Object result = call.proceed();
             if (result instanceof Outbox.Publication publication
                     && !publication.placed().isEmpty()) {
@@ -33,7 +33,8 @@ class RelayRacesTest extends VirtualScene {
             return result;
         });
         // The periodic scan of the whole outbox would find a row that the relay has skipped.
-        fanout = Fanout.builder(store).stream("assets", s -> s.entities("asset").partitions(1))
+        fanout = Fanout.builder(store.asStore()).stream(
+                        "assets", s -> s.entities("asset").partitions(1))
                 .child("search", c -> c.of("assets").projection(deliveries))
                 .settings(Settings.defaults().pollInterval(HOUR))
                 .build();
@@ -63,7 +64,7 @@ class RelayRacesTest extends VirtualScene {
         append(fanout, "a");
         time.pass(MINUTE);
 
-        assertThat(connect()
+        assertThat(Storage.of(connect())
                         .log()
                         .read(firstPartition(), 0, 10, Long.MAX_VALUE, Duration.ZERO)
                         .records())

@@ -11,8 +11,8 @@ import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Queue;
-import dev.fanout.internal.store.SelectiveClaims;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ class RestingInstancesCostTest extends VirtualScene {
     /** More than one scan or one claim covers. */
     private static final int RESTING = 1_200;
 
-    private final Fanout<MemoryTransaction> operator = build(connect());
+    private final Fanout<MemoryTransaction> operator = build(Storage.of(connect()));
     private final List<String> called = new ArrayList<>();
     private final List<Object> claimedSingly = new ArrayList<>();
     private Fanout<MemoryTransaction> consumer;
@@ -37,7 +37,7 @@ class RestingInstancesCostTest extends VirtualScene {
 
     @BeforeEach
     void restAllButOneInstance() {
-        consumer = build(Intercepted.store(connect(), SelectiveClaims.class, call -> {
+        consumer = build(Intercepted.store(Storage.of(connect()), Claims.class, call -> {
             if (call.is("claim")) {
                 claimedSingly.addAll((List<?>) call.arguments()[0]);
             }
@@ -96,8 +96,8 @@ class RestingInstancesCostTest extends VirtualScene {
         }
     }
 
-    private static Fanout<MemoryTransaction> build(Store<MemoryTransaction> store) {
-        return Fanout.builder(store).stream("assets", s -> s.entities("asset"))
+    private static Fanout<MemoryTransaction> build(Storage<MemoryTransaction> store) {
+        return Fanout.builder(store.asStore()).stream("assets", s -> s.entities("asset"))
                 .child("hooks", c -> c.of("assets").queue().backOffByInstance())
                 .build();
     }

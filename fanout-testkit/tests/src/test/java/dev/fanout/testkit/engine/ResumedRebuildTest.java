@@ -10,7 +10,7 @@ import dev.fanout.Rebuilds.Option;
 import dev.fanout.Settings;
 import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.StaleStateException;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -47,11 +47,14 @@ class ResumedRebuildTest {
     }
 
     private Fanout<MemoryTransaction> withEventsThatAreNotDue() {
-        Fanout<MemoryTransaction> fanout = Fanout.builder(interrupting(database.connect(time))).stream(
-                        "assets", s -> s.entities("asset").partitions(1))
-                .child("later", c -> c.of("assets").delay(Duration.ofHours(1)).projection(later))
-                .settings(Settings.defaults().slabRecords(4))
-                .build();
+        Fanout<MemoryTransaction> fanout =
+                Fanout.builder(interrupting(Storage.of(database.connect(time))).asStore()).stream(
+                                "assets", s -> s.entities("asset").partitions(1))
+                        .child(
+                                "later",
+                                c -> c.of("assets").delay(Duration.ofHours(1)).projection(later))
+                        .settings(Settings.defaults().slabRecords(4))
+                        .build();
         fanout.start();
         try (MemoryTransaction tx = database.begin()) {
             for (int i = 0; i < EVENTS; i++) {
@@ -64,7 +67,7 @@ class ResumedRebuildTest {
     }
 
     /** Behind the first page the older records vanish from the log, and the rebuild has to look where it stands. */
-    private Store<MemoryTransaction> interrupting(Store<MemoryTransaction> store) {
+    private Storage<MemoryTransaction> interrupting(Storage<MemoryTransaction> store) {
         return Intercepted.store(store, History.class, call -> {
             Object answer = call.proceed();
             if (call.is("move") && !interrupted) {

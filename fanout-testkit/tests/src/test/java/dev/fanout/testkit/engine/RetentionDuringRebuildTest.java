@@ -9,6 +9,7 @@ import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Status;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.util.ArrayList;
@@ -142,7 +143,13 @@ class RetentionDuringRebuildTest extends VirtualScene {
     }
 
     private void removeAllButTheLastRecord() {
-        int stream = connect().leases().survey().layout().streams().get(0).no();
+        int stream = Storage.of(connect())
+                .leases()
+                .survey()
+                .layout()
+                .streams()
+                .get(0)
+                .no();
         database.removeRecords(new StreamPartition(stream, 0), 0, 3);
     }
 

@@ -21,6 +21,7 @@ import dev.fanout.Rebuilds;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.virtual.VirtualPlatform;
@@ -91,7 +92,7 @@ class RollingDeployTest {
         }
 
         List<Leases.Node> nodes() {
-            return database.connect(platform).leases().survey().nodes();
+            return Storage.of(database.connect(platform)).leases().survey().nodes();
         }
 
         List<String> hears(String what) {

@@ -9,6 +9,7 @@ import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Settings;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
@@ -73,7 +74,7 @@ class SlowCloseTest extends ThreadedScene {
 
             assertThat(going.close(Duration.ofSeconds(1))).isFalse();
 
-            assertThat(database.connect().leases().survey().nodes())
+            assertThat(Storage.of(database.connect()).leases().survey().nodes())
                     .singleElement()
                     .satisfies(left -> assertThat(left.children()).isEmpty());
         } finally {

@@ -16,6 +16,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Rebuilds;
 import dev.fanout.Settings;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.virtual.ReadingStore;
 import dev.fanout.testkit.virtual.VirtualPlatform;
@@ -443,13 +444,14 @@ class SlowHandlerTest extends VirtualScene {
 
     private FanoutBuilder<MemoryTransaction> node(
             VirtualPlatform platform, UnaryOperator<ChildSpec<MemoryTransaction>> target) {
-        ReadingStore<MemoryTransaction> store =
-                new ReadingStore<>(database.connect(platform), (log, partition, from, limit, bytes, delay) -> {
+        Storage<MemoryTransaction> store = ReadingStore.around(
+                Storage.of(database.connect(platform)), (log, partition, from, limit, bytes, delay) -> {
                     var read = log.read(partition, from, limit, bytes, delay);
                     recordsRead += read.records().size();
                     return read;
                 });
-        return Fanout.builder(store).stream("assets", s -> s.entities("asset").partitions(1))
+        return Fanout.builder(store.asStore()).stream(
+                        "assets", s -> s.entities("asset").partitions(1))
                 .child("mail", child -> target.apply(child.of("assets").fromBeginning()))
                 .settings(settings)
                 .listener(new FanoutListener() {

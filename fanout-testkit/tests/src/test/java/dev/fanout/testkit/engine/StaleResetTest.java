@@ -13,7 +13,7 @@ import dev.fanout.Rebuild;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Leases;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.engine.Intercepted.Call;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.util.List;
@@ -67,7 +67,7 @@ class StaleResetTest extends ShelfScene {
     @Test
     void what_it_empties_of_a_child_that_is_detached_by_then_is_let_go() throws Exception {
         Node sleeper = emptiedWhileCutOff();
-        database.connect().attachments().detach("shelf");
+        Storage.of(database.connect()).attachments().detach("shelf");
         sleeper.cutOff = false;
         await().atMost(LONG).until(() -> sleeper.over.contains("rebuild/shelf"));
         assertThat(shelf.resets).isEqualTo(2);
@@ -137,13 +137,13 @@ class StaleResetTest extends ShelfScene {
 
     /** Asks the database: either node may be the one that stands still, and would not answer. */
     private void awaitFilled() {
-        History history = database.connect().history();
+        History history = Storage.of(database.connect()).history();
         await().atMost(LONG)
                 .until(() -> history.latest("shelf").map(Rebuild::state).equals(Optional.of(Rebuild.State.DONE)));
     }
 
     private Fanout<MemoryTransaction> started(Node node) {
-        Fanout<MemoryTransaction> fanout = keep(Fanout.builder(node.store()).stream(
+        Fanout<MemoryTransaction> fanout = keep(Fanout.builder(node.store().asStore()).stream(
                         "assets", s -> s.entities("asset").partitions(4))
                 .child("shelf", c -> c.of("assets").selfGated(node.new OnShelf()))
                 .settings(BRISK)
@@ -166,9 +166,9 @@ class StaleResetTest extends ShelfScene {
         private volatile Fanout<MemoryTransaction> fanout;
         private final Set<String> over = ConcurrentHashMap.newKeySet();
 
-        Store<MemoryTransaction> store() {
+        Storage<MemoryTransaction> store() {
             return Intercepted.store(
-                    Intercepted.store(database.connect(), Leases.class, this::whenAwake),
+                    Intercepted.store(Storage.of(database.connect()), Leases.class, this::whenAwake),
                     History.class,
                     this::unlessCutOff);
         }

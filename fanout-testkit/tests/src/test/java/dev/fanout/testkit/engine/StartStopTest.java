@@ -17,6 +17,7 @@ import dev.fanout.Projection;
 import dev.fanout.Settings;
 import dev.fanout.internal.store.Leases.Held;
 import dev.fanout.internal.store.Leases.Survey;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -289,7 +290,7 @@ class StartStopTest {
     private Survey survey() {
         MemoryStore observer = database.connect();
         try {
-            return observer.leases().survey();
+            return Storage.of(observer).leases().survey();
         } finally {
             observer.close();
         }

@@ -174,8 +174,9 @@ class TenantLatencyTest {
 
     private Fanout<MemoryTransaction> start(int tripMicros, UnaryOperator<ChildSpec<MemoryTransaction>> kind) {
         trip = micros(tripMicros);
-        Fanout<MemoryTransaction> fanout = Fanout.builder(DistantStore.connect(database, time, trip)).stream(
-                        "assets", stream -> stream.entities("asset"))
+        Fanout<MemoryTransaction> fanout = Fanout.builder(
+                        DistantStore.connect(database, time, trip).asStore())
+                .stream("assets", stream -> stream.entities("asset"))
                 .child("search", child -> kind.apply(child.of("assets")))
                 .settings(Settings.defaults().slabRecords(SLAB))
                 .build();

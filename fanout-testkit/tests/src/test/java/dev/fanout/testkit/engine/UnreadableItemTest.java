@@ -14,7 +14,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Queue;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.store.Claims;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.UnreadableException;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
@@ -40,7 +40,7 @@ class UnreadableItemTest extends ThreadedScene {
     @BeforeEach
     void start() throws Exception {
         Fanout<MemoryTransaction> fanout =
-                keep(Fanout.builder(failingToRead()).stream("assets", s -> s.entities("asset"))
+                keep(Fanout.builder(failingToRead().asStore()).stream("assets", s -> s.entities("asset"))
                         .child("reviews", c -> c.of("assets").queue())
                         .settings(ShelfScene.BRISK.attempts(2))
                         .listener(new FanoutListener() {
@@ -86,8 +86,8 @@ class UnreadableItemTest extends ThreadedScene {
         assertThat(queue.dead("x", 10)).isEmpty();
     }
 
-    private Store<MemoryTransaction> failingToRead() {
-        return Intercepted.store(database.connect(), Claims.class, call -> {
+    private Storage<MemoryTransaction> failingToRead() {
+        return Intercepted.store(Storage.of(database.connect()), Claims.class, call -> {
             if (call.is("events")) {
                 for (Object claim : (Collection<?>) call.arguments()[0]) {
                     RuntimeException why = unreadable.get(((Claims.Claim) claim).entityNo());

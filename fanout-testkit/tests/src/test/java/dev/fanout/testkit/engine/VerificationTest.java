@@ -16,6 +16,7 @@ import dev.fanout.UnknownChildException;
 import dev.fanout.Verified;
 import dev.fanout.Verified.Kind;
 import dev.fanout.Verified.Mismatch;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.virtual.VirtualPlatform;
@@ -168,7 +169,7 @@ class VerificationTest {
         append("a", "b", "c", "d", "e", "f");
         assertThat(fanout.children().verify("shelf", shelf, "").needsRebuild()).isFalse();
         // a partition always keeps its last one
-        database.connect(time.another())
+        Storage.of(database.connect(time.another()))
                 .leases()
                 .survey()
                 .heads()

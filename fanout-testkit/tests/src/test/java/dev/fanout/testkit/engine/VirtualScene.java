@@ -3,6 +3,7 @@ package dev.fanout.testkit.engine;
 
 import dev.fanout.Append;
 import dev.fanout.Fanout;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryStore;
@@ -40,6 +41,13 @@ abstract class VirtualScene {
 
     StreamPartition firstPartition() {
         return new StreamPartition(
-                connect().leases().survey().layout().streams().get(0).no(), 0);
+                Storage.of(connect())
+                        .leases()
+                        .survey()
+                        .layout()
+                        .streams()
+                        .get(0)
+                        .no(),
+                0);
     }
 }

@@ -9,6 +9,7 @@ import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.Settings;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -91,10 +92,11 @@ class WaitingAtTheParentTest {
         time.pass(Duration.ofSeconds(2));
         fanout.rebuilds().start("shelf", how);
         until(() -> fanout.rebuilds().latest("shelf").orElseThrow().examined() > 0);
-        Set<StreamPartition> full = database.connect(time.another()).leases().survey().heads().entrySet().stream()
-                .filter(head -> head.getValue() == 2 * ASSETS)
-                .map(Map.Entry::getKey)
-                .collect(Collectors.toSet());
+        Set<StreamPartition> full =
+                Storage.of(database.connect(time.another())).leases().survey().heads().entrySet().stream()
+                        .filter(head -> head.getValue() == 2 * ASSETS)
+                        .map(Map.Entry::getKey)
+                        .collect(Collectors.toSet());
         assertThat(full).hasSize(1);
         full.forEach(at -> database.removeRecords(at, ASSETS, 2 * ASSETS - 1));
         fanout.children().resume("to-copies");

@@ -24,6 +24,7 @@ import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Notifications;
 import dev.fanout.internal.store.Outbox.Placed;
 import dev.fanout.internal.store.Outbox.Request;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.contract.StoreRecords;
 import dev.fanout.testkit.virtual.VirtualPlatform;
@@ -51,8 +52,9 @@ class MemoryFaultsTest {
     private final SteppingClock clock = SteppingClock.over(platform::nanoTime, NOW);
     private final MemoryDatabase database = MemoryDatabase.create(clock);
     private final MemoryStore store = database.connect(platform);
-    private final long node = store.leases().join("relay", Duration.ofSeconds(10), Set.of());
-    private final Lease lane = store.leases().take("lane/0", 0, node).orElseThrow();
+    private final long node = Storage.of(store).leases().join("relay", Duration.ofSeconds(10), Set.of());
+    private final Lease lane =
+            Storage.of(store).leases().take("lane/0", 0, node).orElseThrow();
     private final List<String> heard = new ArrayList<>();
 
     @Test
@@ -78,7 +80,7 @@ class MemoryFaultsTest {
         assertThat(database.unflushed()).isEqualTo(3);
         crash(2);
         assertThat(positions()).containsExactly(0L);
-        assertThat(store.outbox().waiting(0)).isEqualTo(2);
+        assertThat(Storage.of(store).outbox().waiting(0)).isEqualTo(2);
         assertThat(publish(10)).extracting(Placed::position).containsExactly(1L, 2L);
     }
 
@@ -108,13 +110,14 @@ class MemoryFaultsTest {
         Layout.Attachment child = attached();
         commit("a");
         LogRecord record = publish(1).get(0).record().orElseThrow();
-        Lease owned = store.leases().take("child/c/0", 0, node).orElseThrow();
+        Lease owned = Storage.of(store).leases().take("child/c/0", 0, node).orElseThrow();
         database.flush();
-        store.cursors().advance(step(owned, child, record));
-        assertThat(store.cursors().cursor(child, 0).position()).isEqualTo(1);
+        Storage.of(store).cursors().advance(step(owned, child, record));
+        assertThat(Storage.of(store).cursors().cursor(child, 0).position()).isEqualTo(1);
         crash(1);
-        assertThat(store.cursors().cursor(child, 0)).isEqualTo(Cursor.START);
-        assertThat(store.cursors().gates(child, List.of(record.entityNo()))).isEmpty();
+        assertThat(Storage.of(store).cursors().cursor(child, 0)).isEqualTo(Cursor.START);
+        assertThat(Storage.of(store).cursors().gates(child, List.of(record.entityNo())))
+                .isEmpty();
     }
 
     @Test
@@ -140,32 +143,32 @@ class MemoryFaultsTest {
         database.crash(0);
         List<ThrowingCallable> calls = List.of(
                 database::begin,
-                () -> store.appends().inTransaction(tx -> true),
-                () -> store.outbox().frontier(0),
+                () -> Storage.of(store).appends().inTransaction(tx -> true),
+                () -> Storage.of(store).outbox().frontier(0),
                 () -> publish(1),
-                () -> store.log().read(PARTITION, 0, 1, 1, Duration.ZERO),
-                () -> store.leases().survey(),
-                () -> store.leases().beat(node),
-                () -> store.attachments().all(),
-                () -> store.retention().now(),
-                store::checkMayRun);
+                () -> Storage.of(store).log().read(PARTITION, 0, 1, 1, Duration.ZERO),
+                () -> Storage.of(store).leases().survey(),
+                () -> Storage.of(store).leases().beat(node),
+                () -> Storage.of(store).attachments().all(),
+                () -> Storage.of(store).retention().now(),
+                Storage.of(store).lifecycle()::checkMayRun);
         assertThat(calls).allSatisfy(call -> assertThatThrownBy(call).isInstanceOf(StoreUnavailableException.class));
         database.restart();
-        assertThat(store.leases().beat(node)).isTrue();
+        assertThat(Storage.of(store).leases().beat(node)).isTrue();
     }
 
     @Test
     void a_node_that_listens_hears_of_the_crash_and_has_lost_its_lanes() {
         listen();
-        assertThat(store.notifications().hold(0)).isTrue();
+        assertThat(Storage.of(store).notifications().hold(0)).isTrue();
         database.crash(0);
         platform.settle();
         assertThat(heard).containsExactly("connected", "disconnected");
-        assertThat(store.notifications().hold(0)).isFalse();
+        assertThat(Storage.of(store).notifications().hold(0)).isFalse();
         database.restart();
         platform.settle();
         assertThat(heard).endsWith("connected");
-        assertThat(store.notifications().letGo(0)).isEmpty();
+        assertThat(Storage.of(store).notifications().letGo(0)).isEmpty();
     }
 
     @Test
@@ -197,16 +200,17 @@ class MemoryFaultsTest {
         database.commits(() -> CommitFate.ROLLED_BACK);
         assertThatThrownBy(() -> publish(1)).isInstanceOf(StoreUnavailableException.class);
         assertThat(positions()).isEmpty();
-        assertThat(store.outbox().waiting(0)).isEqualTo(1);
+        assertThat(Storage.of(store).outbox().waiting(0)).isEqualTo(1);
     }
 
     @Test
     void the_clock_steps_forward_and_backward_while_time_goes_on() {
         clock.step(Duration.ofHours(1));
         platform.pass(Duration.ofSeconds(5));
-        assertThat(store.retention().now()).isEqualTo(NOW.plusSeconds(3605));
+        assertThat(Storage.of(store).retention().now()).isEqualTo(NOW.plusSeconds(3605));
         clock.step(Duration.ofHours(-2));
-        assertThat(store.retention().now()).isEqualTo(NOW.plusSeconds(5).minus(Duration.ofHours(1)));
+        assertThat(Storage.of(store).retention().now())
+                .isEqualTo(NOW.plusSeconds(5).minus(Duration.ofHours(1)));
     }
 
     @Test
@@ -233,17 +237,17 @@ class MemoryFaultsTest {
     @Test
     void a_node_that_is_cut_off_reaches_nothing_and_its_lane_stays_held() {
         MemoryStore other = database.connect(platform.another());
-        other.notifications().listen(new Ear());
+        Storage.of(other).notifications().listen(new Ear());
         listen();
-        store.notifications().hold(0);
+        Storage.of(store).notifications().hold(0);
         store.cut();
-        assertThatThrownBy(() -> store.leases().beat(node)).isInstanceOf(StoreUnavailableException.class);
-        assertThat(store.notifications().letGo(0)).isEmpty();
-        assertThat(other.notifications().hold(0)).isFalse();
-        assertThat(other.leases().beat(node)).isTrue();
+        assertThatThrownBy(() -> Storage.of(store).leases().beat(node)).isInstanceOf(StoreUnavailableException.class);
+        assertThat(Storage.of(store).notifications().letGo(0)).isEmpty();
+        assertThat(Storage.of(other).notifications().hold(0)).isFalse();
+        assertThat(Storage.of(other).leases().beat(node)).isTrue();
         store.mend();
-        assertThat(other.notifications().hold(0)).isTrue();
-        assertThat(store.leases().beat(node)).isTrue();
+        assertThat(Storage.of(other).notifications().hold(0)).isTrue();
+        assertThat(Storage.of(store).leases().beat(node)).isTrue();
     }
 
     private void crash(int lost) {
@@ -253,12 +257,14 @@ class MemoryFaultsTest {
 
     private void listen() {
         heard.clear();
-        store.notifications().listen(new Ear());
+        Storage.of(store).notifications().listen(new Ear());
         platform.settle();
     }
 
     private Layout.Attachment attached() {
-        return store.open(new Declaration(
+        return Storage.of(store)
+                .lifecycle()
+                .open(new Declaration(
                         List.of(StreamSpec.named("s").entities("asset").partitions(1)),
                         List.of(StoreRecords.child("c", "s", "PLAIN", true, "00000000000000a1")),
                         UnopenedCodec.INSTANCE,
@@ -293,7 +299,8 @@ class MemoryFaultsTest {
     private void append(MemoryTransaction tx, String id) {
         Route route = new Route(0, PARTITION.stream(), PARTITION.partition(), null);
         NewEvent event = new NewEvent(UUID.randomUUID(), "asset.changed", "{}", Map.of(), false, List.of(route));
-        store.appends()
+        Storage.of(store)
+                .appends()
                 .append(
                         tx,
                         List.of(new EntityAppend(
@@ -306,13 +313,14 @@ class MemoryFaultsTest {
     }
 
     private List<Placed> publish(int limit) {
-        return store.outbox()
+        return Storage.of(store)
+                .outbox()
                 .publish(new Request(lane, 0, Frontier.START, true, true, limit, 1_000, true, Map.of(), false))
                 .placed();
     }
 
     private List<Long> positions() {
-        return store.log().read(PARTITION, 0, 100, 1_000, Duration.ZERO).records().stream()
+        return Storage.of(store).log().read(PARTITION, 0, 100, 1_000, Duration.ZERO).records().stream()
                 .map(LogRecord::position)
                 .toList();
     }

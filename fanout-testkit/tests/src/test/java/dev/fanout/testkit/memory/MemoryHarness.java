@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.contract.Harness;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,10 +13,10 @@ final class MemoryHarness implements Harness<MemoryTransaction> {
     private final List<MemoryStore> stores = new ArrayList<>();
 
     @Override
-    public Store<MemoryTransaction> connect() {
+    public Storage<MemoryTransaction> connect() {
         MemoryStore store = database.connect();
         stores.add(store);
-        return store;
+        return Storage.of(store);
     }
 
     @Override

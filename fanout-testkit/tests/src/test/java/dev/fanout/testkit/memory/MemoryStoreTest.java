@@ -17,6 +17,7 @@ import dev.fanout.internal.store.Notifications;
 import dev.fanout.internal.store.Outbox.Publication;
 import dev.fanout.internal.store.Outbox.Request;
 import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import java.time.Clock;
 import java.time.Duration;
@@ -68,7 +69,7 @@ class MemoryStoreTest {
         MemoryTransaction reader = database.begin();
         MemoryTransaction writer = database.begin();
         append(writer, "a");
-        store.appends().find(reader, EntityRef.of("asset", "a"));
+        Storage.of(store).appends().find(reader, EntityRef.of("asset", "a"));
         assertThat(reader.id()).isEqualTo(OptionalLong.empty());
         reader.put("row", "1");
         assertThat(reader.id().orElseThrow()).isGreaterThan(writer.id().orElseThrow());
@@ -132,7 +133,10 @@ class MemoryStoreTest {
         commit("a", "b", "c");
         publish();
         database.removeRecords(PARTITION, 1, 2);
-        assertThat(store.log().read(PARTITION, 1, 10, 1_000, Duration.ZERO).records())
+        assertThat(Storage.of(store)
+                        .log()
+                        .read(PARTITION, 1, 10, 1_000, Duration.ZERO)
+                        .records())
                 .extracting(LogRecord::position)
                 .containsExactly(2L);
     }
@@ -140,7 +144,7 @@ class MemoryStoreTest {
     @Test
     void wakes_are_handed_on_by_the_platform_of_the_node() {
         Ear ear = new Ear();
-        store.notifications().listen(ear);
+        Storage.of(store).notifications().listen(ear);
         assertThat(ear.heard).isEmpty();
         tasks.run();
         commit("a");
@@ -151,13 +155,13 @@ class MemoryStoreTest {
     @Test
     void notifications_that_are_lost_lose_nothing_else() {
         Ear ear = new Ear();
-        store.notifications().listen(ear);
+        Storage.of(store).notifications().listen(ear);
         tasks.run();
         database.loseNotifications(true);
         commit("a");
         tasks.run();
         assertThat(ear.heard).containsExactly("connected");
-        assertThat(store.outbox().waiting(0)).isEqualTo(1);
+        assertThat(Storage.of(store).outbox().waiting(0)).isEqualTo(1);
         database.loseNotifications(false);
         commit("a");
         tasks.run();
@@ -167,38 +171,38 @@ class MemoryStoreTest {
     @Test
     void a_connection_that_is_made_again_has_lost_its_lanes_and_what_it_was_about_to_hear() {
         Ear ear = new Ear();
-        store.notifications().listen(ear);
+        Storage.of(store).notifications().listen(ear);
         tasks.run();
         commit("a");
-        assertThat(store.notifications().hold(0)).isTrue();
+        assertThat(Storage.of(store).notifications().hold(0)).isTrue();
         store.reconnect();
         tasks.run();
         assertThat(ear.heard).containsExactly("connected", "connected");
-        assertThat(store.notifications().letGo(0)).isEmpty();
+        assertThat(Storage.of(store).notifications().letGo(0)).isEmpty();
     }
 
     @Test
     void one_lane_is_held_by_one_node() {
         MemoryStore other = database.connect(tasks);
-        store.notifications().listen(new Ear());
-        other.notifications().listen(new Ear());
-        assertThat(store.notifications().hold(0)).isTrue();
-        assertThat(store.notifications().hold(0)).isTrue();
-        assertThat(other.notifications().hold(0)).isFalse();
-        store.notifications().letGo(0);
-        assertThat(other.notifications().hold(0)).isTrue();
+        Storage.of(store).notifications().listen(new Ear());
+        Storage.of(other).notifications().listen(new Ear());
+        assertThat(Storage.of(store).notifications().hold(0)).isTrue();
+        assertThat(Storage.of(store).notifications().hold(0)).isTrue();
+        assertThat(Storage.of(other).notifications().hold(0)).isFalse();
+        Storage.of(store).notifications().letGo(0);
+        assertThat(Storage.of(other).notifications().hold(0)).isTrue();
     }
 
     @Test
     void a_node_that_does_not_listen_holds_nothing() {
-        assertThat(store.notifications().hold(0)).isFalse();
+        assertThat(Storage.of(store).notifications().hold(0)).isFalse();
     }
 
     @Test
     void a_hearer_that_fails_hears_the_next_wake_all_the_same() {
         Ear ear = new Ear();
         ear.failing = true;
-        store.notifications().listen(ear);
+        Storage.of(store).notifications().listen(ear);
         assertThatThrownBy(tasks::run).hasMessage("on purpose");
         ear.failing = false;
         commit("a");
@@ -209,9 +213,9 @@ class MemoryStoreTest {
     @Test
     void a_store_with_threads_of_its_own_ends_them() {
         MemoryStore own = database.connect();
-        own.notifications().listen(new Ear());
+        Storage.of(own).notifications().listen(new Ear());
         own.close();
-        assertThat(own.platform().shutdown(Duration.ZERO)).isTrue();
+        assertThat(Storage.of(own).platform().shutdown(Duration.ZERO)).isTrue();
         commit("a");
     }
 
@@ -244,14 +248,16 @@ class MemoryStoreTest {
                 Optional.empty(),
                 List.of(event),
                 Optional.empty());
-        store.appends().append(tx, List.of(append));
+        Storage.of(store).appends().append(tx, List.of(append));
     }
 
     private Publication publish() {
-        Lease lease = store.leases()
-                .take("lane/0", 0, store.leases().join("relay", Duration.ofSeconds(10), Set.of()))
+        Lease lease = Storage.of(store)
+                .leases()
+                .take("lane/0", 0, Storage.of(store).leases().join("relay", Duration.ofSeconds(10), Set.of()))
                 .orElseThrow();
-        return store.outbox()
+        return Storage.of(store)
+                .outbox()
                 .publish(new Request(lease, 0, Frontier.START, false, true, 100, 1_000, true, Map.of(), false));
     }
 

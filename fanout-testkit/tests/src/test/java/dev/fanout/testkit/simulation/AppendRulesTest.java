@@ -3,17 +3,12 @@ package dev.fanout.testkit.simulation;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.fanout.Entity;
-import dev.fanout.EntityRef;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.WakeMode;
 import dev.fanout.internal.store.Appends;
 import dev.fanout.internal.store.Appends.EntityAppend;
-import dev.fanout.internal.store.Cursors;
-import dev.fanout.internal.store.Layout;
-import dev.fanout.internal.store.Store;
-import dev.fanout.testkit.internal.ForwardingStore;
-import dev.fanout.testkit.memory.MemoryTransaction;
+import dev.fanout.internal.store.Storage;
+import dev.fanout.testkit.internal.Parts;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -76,56 +71,22 @@ class AppendRulesTest {
                 .hasMessageContaining("breaks NO_ORPHAN");
     }
 
-    private static boolean isChildDown(Store<?> store) {
+    private static boolean isChildDown(Storage<?> store) {
         return store.lag().read().places().stream()
                 .anyMatch(place -> place.age().toSeconds() >= 2);
     }
 
-    private static void run(BiFunction<Store<?>, EntityAppend, EntityAppend> before) {
+    private static void run(BiFunction<Storage<?>, EntityAppend, EntityAppend> before) {
         Simulation.of(CHILD_DOWN)
-                .stores(store -> new ForwardingStore<>(store) {
-                    @Override
-                    public Appends<MemoryTransaction> appends() {
-                        return new Changed<>(store, before);
-                    }
-
-                    @Override
-                    public Cursors<MemoryTransaction> cursors() {
-                        return store.cursors();
-                    }
-                })
+                .stores(store -> Parts.intercept(store, Appends.class, "append", call -> {
+                    List<EntityAppend> batch = call.argument(1);
+                    return store.appends()
+                            .append(
+                                    call.argument(0),
+                                    batch.stream()
+                                            .map(one -> before.apply(store, one))
+                                            .toList());
+                }))
                 .run();
-    }
-
-    private record Changed<T>(Store<T> store, BiFunction<Store<?>, EntityAppend, EntityAppend> before)
-            implements Appends<T> {
-
-        @Override
-        public List<Result> append(T tx, List<EntityAppend> batch) {
-            return store.appends()
-                    .append(
-                            tx,
-                            batch.stream().map(one -> before.apply(store, one)).toList());
-        }
-
-        @Override
-        public void countIgnored(T tx, Layout.Attachment attachment, int appends) {
-            store.appends().countIgnored(tx, attachment, appends);
-        }
-
-        @Override
-        public Optional<Entity> find(T tx, EntityRef entity) {
-            return store.appends().find(tx, entity);
-        }
-
-        @Override
-        public Optional<Layout> layout(T tx) {
-            return store.appends().layout(tx);
-        }
-
-        @Override
-        public <R> R inTransaction(Work<T, R> work) throws Exception {
-            return store.appends().inTransaction(work);
-        }
     }
 }

@@ -14,12 +14,11 @@ import dev.fanout.Outcome;
 import dev.fanout.Rate;
 import dev.fanout.Settings;
 import dev.fanout.internal.store.PoolUsage;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
+import dev.fanout.testkit.internal.Parts;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,7 +27,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.UnaryOperator;
@@ -160,29 +158,23 @@ class FlowContentionTest {
     private void start(UnaryOperator<ChildSpec<MemoryTransaction>> options) {
         for (int i = 0; i < 2; i++) {
             CoroutineProcess process = scheduler.newProcess();
-            nodes.add(Fanout.builder(withPool(database.connect(process))).settings(settings).stream(
-                            "assets", stream -> stream.entities("asset").partitions(1))
-                    .child(
-                            CHILD,
-                            child -> options.apply(child.of("assets").projection(event -> handle(process, event))))
-                    .build());
+            nodes.add(
+                    Fanout.builder(withPool(Storage.of(database.connect(process)))
+                                    .asStore())
+                            .settings(settings)
+                            .stream("assets", stream -> stream.entities("asset").partitions(1))
+                            .child(
+                                    CHILD,
+                                    child -> options.apply(
+                                            child.of("assets").projection(event -> handle(process, event))))
+                            .build());
         }
         nodes.forEach(Fanout::start);
         pass(3 * SECOND);
     }
 
-    @SuppressWarnings("unchecked")
-    private Store<MemoryTransaction> withPool(Store<MemoryTransaction> store) {
-        return (Store<MemoryTransaction>) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {Store.class}, (proxy, method, args) -> {
-                    try {
-                        return args != null && args[0] == PoolUsage.class
-                                ? Optional.of(pool)
-                                : method.invoke(store, args);
-                    } catch (InvocationTargetException failure) {
-                        throw failure.getCause();
-                    }
-                });
+    private Storage<MemoryTransaction> withPool(Storage<MemoryTransaction> store) {
+        return Parts.withPoolUsage(store, pool);
     }
 
     private Outcome handle(CoroutineProcess process, Event event) {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.internal.store.Leases.Held;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
@@ -28,7 +28,7 @@ class PlacementRolloutTest {
 
     private final VirtualPlatform time = VirtualPlatform.seeded(1);
     private final MemoryDatabase database = MemoryDatabase.create(SteppingClock.over(time::nanoTime, Instant.EPOCH));
-    private final Store<MemoryTransaction> observer = database.connect(time.another());
+    private final Storage<MemoryTransaction> observer = Storage.of(database.connect(time.another()));
     private final Deque<Fanout<MemoryTransaction>> replicas = new ArrayDeque<>();
 
     @Test
@@ -73,8 +73,8 @@ class PlacementRolloutTest {
     }
 
     private void start() {
-        Store<MemoryTransaction> store = database.connect(time.another());
-        var builder = Fanout.builder(store);
+        Storage<MemoryTransaction> store = Storage.of(database.connect(time.another()));
+        var builder = Fanout.builder(store.asStore());
         builder.stream("wide", stream -> stream.entities("asset").partitions(3));
         builder.stream("single", stream -> stream.entities("order"));
         for (int i = 0; i < CHILDREN; i++) {

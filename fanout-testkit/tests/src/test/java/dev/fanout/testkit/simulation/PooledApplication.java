@@ -12,12 +12,11 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.internal.store.PoolUsage;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
+import dev.fanout.testkit.internal.Parts;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -26,7 +25,6 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -132,7 +130,7 @@ final class PooledApplication implements PoolUsage, AutoCloseable {
     }
 
     Fanout<MemoryTransaction> start(Settings settings, int partitions) {
-        var builder = Fanout.builder(store()).settings(settings).stream(
+        var builder = Fanout.builder(store().asStore()).settings(settings).stream(
                 "assets", stream -> stream.entities("asset").partitions(partitions));
         for (Handler handler : handlers) {
             builder = builder.child(name(handler), spec -> switch (handler.kind) {
@@ -165,19 +163,9 @@ final class PooledApplication implements PoolUsage, AutoCloseable {
         return Outcome.applied();
     }
 
-    @SuppressWarnings("unchecked")
-    private Store<MemoryTransaction> store() {
-        Store<MemoryTransaction> memory = database.connect(process);
-        return (Store<MemoryTransaction>) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {Store.class}, (proxy, method, args) -> {
-                    try {
-                        return args != null && args[0] == PoolUsage.class
-                                ? Optional.of(this)
-                                : method.invoke(memory, args);
-                    } catch (InvocationTargetException failure) {
-                        throw failure.getCause();
-                    }
-                });
+    private Storage<MemoryTransaction> store() {
+        Storage<MemoryTransaction> memory = Storage.of(database.connect(process));
+        return Parts.withPoolUsage(memory, this);
     }
 
     /** Appends one event to each of a number of new entities. */

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.virtual.ReadingStore;
 import java.time.Duration;
@@ -178,8 +178,8 @@ class SimulationTest {
     }
 
     /** Reads records before they are due. */
-    private static Store<MemoryTransaction> hasty(Store<MemoryTransaction> store) {
-        return new ReadingStore<>(
+    private static Storage<MemoryTransaction> hasty(Storage<MemoryTransaction> store) {
+        return ReadingStore.around(
                 store, (log, at, from, limit, bytes, delay) -> log.read(at, from, limit, bytes, Duration.ZERO));
     }
 }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.InstanceOfAssertFactories.throwable;
 import dev.fanout.VersionConflictException;
 import dev.fanout.internal.store.Appends.EntityAppend;
 import dev.fanout.internal.store.Appends.Result;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.SqlFailedException;
 import dev.fanout.postgres.tests.kit.Shop;
 import dev.fanout.testkit.FanoutTest;
@@ -198,7 +199,7 @@ class AppendRacesTest {
     @Test
     void a_batch_may_name_one_entity_many_times() throws Exception {
         try (Connection tx = begin()) {
-            List<Result> results = shop.store()
+            List<Result> results = Storage.of(shop.store())
                     .appends()
                     .append(
                             tx,
@@ -223,7 +224,7 @@ class AppendRacesTest {
                     shop.asset("batch-a", "asset.created"),
                     shop.asset("batch-b", OptionalLong.of(3), Optional.empty(), "asset.renamed"));
 
-            assertThatThrownBy(() -> shop.store().appends().append(tx, batch))
+            assertThatThrownBy(() -> Storage.of(shop.store()).appends().append(tx, batch))
                     .isInstanceOf(VersionConflictException.class)
                     .hasMessageContaining("batch-b");
             assertUsable(tx);
@@ -239,7 +240,7 @@ class AppendRacesTest {
             all.add(() -> {
                 for (int round = 0; round < 20; round++) {
                     try (Connection tx = begin()) {
-                        shop.store()
+                        Storage.of(shop.store())
                                 .appends()
                                 .append(
                                         tx,
@@ -339,7 +340,7 @@ class AppendRacesTest {
     }
 
     private Result append(Connection tx, EntityAppend append) {
-        return shop.store().appends().append(tx, List.of(append)).get(0);
+        return Storage.of(shop.store()).appends().append(tx, List.of(append)).get(0);
     }
 
     private Connection begin() throws SQLException {

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import dev.fanout.Append;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.internal.jdbc.ChannelNames;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
@@ -168,9 +169,9 @@ class EmitTest {
         database.execute(PostgresStore.script("state", "emit"));
         try {
             Engines.on(
-                            PostgresStore.builder(database.dataSource())
+                            Storage.of(PostgresStore.builder(database.dataSource())
                                     .schema("state")
-                                    .build(),
+                                    .build()),
                             4)
                     .build()
                     .close();

@@ -3,7 +3,7 @@ package dev.fanout.postgres.tests.append;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
@@ -21,8 +21,8 @@ class MemoryUnroutedTypesTest extends UnroutedTypesContract<MemoryTransaction> {
             MemoryDatabase.create(SteppingClock.over(time::nanoTime, Instant.parse("2026-01-01T00:00:00Z")));
 
     @Override
-    Store<MemoryTransaction> store() {
-        return database.connect(time.another());
+    Storage<MemoryTransaction> store() {
+        return Storage.of(database.connect(time.another()));
     }
 
     @Override

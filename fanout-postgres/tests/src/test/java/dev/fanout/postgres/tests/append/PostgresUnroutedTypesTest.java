@@ -4,7 +4,7 @@ package dev.fanout.postgres.tests.append;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
@@ -33,8 +33,8 @@ class PostgresUnroutedTypesTest extends UnroutedTypesContract<Connection> {
     }
 
     @Override
-    Store<Connection> store() {
-        return PostgresStore.of(pool);
+    Storage<Connection> store() {
+        return Storage.of(PostgresStore.of(pool));
     }
 
     @Override

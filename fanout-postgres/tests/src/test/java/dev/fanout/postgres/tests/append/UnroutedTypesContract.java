@@ -8,8 +8,7 @@ import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.Outcome;
 import dev.fanout.Status.Problem;
-import dev.fanout.internal.store.AcceptedLosses;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.tests.kit.Engines;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,9 +22,9 @@ abstract class UnroutedTypesContract<T> {
 
     private final List<Fanout<T>> engines = new ArrayList<>();
     private Fanout<T> billing;
-    private Store<T> billingStore;
+    private Storage<T> billingStore;
 
-    abstract Store<T> store();
+    abstract Storage<T> store();
 
     abstract void until(BooleanSupplier condition);
 
@@ -89,13 +88,14 @@ abstract class UnroutedTypesContract<T> {
     }
 
     private FanoutBuilder<T> shop() {
-        return Fanout.builder(store()).stream("customers", stream -> stream.entities("customer")).stream(
+        return Fanout.builder(store().asStore()).stream("customers", stream -> stream.entities("customer")).stream(
                 "orders", stream -> stream.entities("order", "invoice"));
     }
 
     private FanoutBuilder<T> billing() {
         billingStore = store();
-        return Fanout.builder(billingStore).stream("billing", stream -> stream.entities("customer", "order", "invoice"))
+        return Fanout.builder(billingStore.asStore()).stream(
+                        "billing", stream -> stream.entities("customer", "order", "invoice"))
                 .child("view", child -> child.of("billing").projection(event -> Outcome.applied()));
     }
 
@@ -119,7 +119,7 @@ abstract class UnroutedTypesContract<T> {
         int stream = billingStore.leases().survey().layout().stream("billing")
                 .orElseThrow()
                 .no();
-        return billingStore.extension(AcceptedLosses.class).orElseThrow().acceptsUnrouted(stream, type);
+        return billingStore.acceptedLosses().acceptsUnrouted(stream, type);
     }
 
     private Problem awaitReport(String type) {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Children;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
@@ -24,7 +24,7 @@ class ChildListingTest {
     @Test
     void a_child_that_is_registered_during_the_listing_has_its_stream(TestDatabase database) {
         AtomicBoolean listing = new AtomicBoolean();
-        Store<Connection> store = beforeAttachments(PostgresStore.of(database.dataSource()), () -> {
+        Storage<Connection> store = beforeAttachments(Storage.of(PostgresStore.of(database.dataSource())), () -> {
             if (listing.getAndSet(false)) {
                 registerOrders(database);
             }
@@ -46,9 +46,9 @@ class ChildListingTest {
     }
 
     @SuppressWarnings("unchecked")
-    private static Store<Connection> beforeAttachments(Store<Connection> store, Runnable action) {
-        return (Store<Connection>) Proxy.newProxyInstance(
-                Store.class.getClassLoader(), new Class<?>[] {Store.class}, (proxy, method, arguments) -> {
+    private static Storage<Connection> beforeAttachments(Storage<Connection> store, Runnable action) {
+        return (Storage<Connection>) Proxy.newProxyInstance(
+                Storage.class.getClassLoader(), new Class<?>[] {Storage.class}, (proxy, method, arguments) -> {
                     if (method.getName().equals("attachments")) {
                         action.run();
                     }

@@ -8,7 +8,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Books;
 import dev.fanout.postgres.tests.kit.Engines;
@@ -102,15 +102,16 @@ class ClockSteppedBackTest {
     }
 
     private Fanout<Connection> engine() {
-        Fanout<Connection> fanout = Fanout.builder(counted(PostgresStore.of(pool))).settings(Engines.BRISK).stream(
-                        Engines.STREAM, stream -> stream.entities("asset"))
-                .child(
-                        "later",
-                        child -> child.of(Engines.STREAM)
-                                .fromBeginning()
-                                .delay(DELAY)
-                                .projection(this::told))
-                .build();
+        Fanout<Connection> fanout =
+                Fanout.builder(counted(Storage.of(PostgresStore.of(pool))).asStore()).settings(Engines.BRISK).stream(
+                                Engines.STREAM, stream -> stream.entities("asset"))
+                        .child(
+                                "later",
+                                child -> child.of(Engines.STREAM)
+                                        .fromBeginning()
+                                        .delay(DELAY)
+                                        .projection(this::told))
+                        .build();
         fanout.start();
         return fanout;
     }
@@ -142,8 +143,8 @@ class ClockSteppedBackTest {
     }
 
     /** Counts how often a delay child looks. */
-    private Store<Connection> counted(Store<Connection> store) {
-        return new ReadingStore<>(store, (log, partition, from, limit, bytes, delay) -> {
+    private Storage<Connection> counted(Storage<Connection> store) {
+        return ReadingStore.around(store, (log, partition, from, limit, bytes, delay) -> {
             looks.addAndGet(delay.isZero() ? 0 : 1);
             return log.read(partition, from, limit, bytes, delay);
         });

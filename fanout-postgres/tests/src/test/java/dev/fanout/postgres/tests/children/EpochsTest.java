@@ -8,6 +8,7 @@ import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.Status;
 import dev.fanout.TransactionalProjection;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Accounts;
 import dev.fanout.postgres.tests.kit.Engines;
@@ -193,16 +194,16 @@ class EpochsTest {
         try (PostgresStore store = PostgresStore.of(database.dataSource());
                 Connection other = database.connect();
                 Statement statement = other.createStatement()) {
-            store.open(Shop.declaration());
-            store.attachments().detach(Engines.CHILD);
+            Storage.of(store).lifecycle().open(Shop.declaration());
+            Storage.of(store).attachments().detach(Engines.CHILD);
             other.setAutoCommit(false);
             statement.execute("select from fanout.attachment where no = " + over + " for update");
 
-            store.attachments().sweep(1_000);
+            Storage.of(store).attachments().sweep(1_000);
             assertThat(rowsOf(over)).as("while another session has the row").isEqualTo(rows);
 
             other.rollback();
-            store.attachments().sweep(1_000);
+            Storage.of(store).attachments().sweep(1_000);
             assertThat(rowsOf(over)).isZero();
         }
     }

@@ -14,6 +14,7 @@ import dev.fanout.Settings;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.internal.store.AuditRecords;
 import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.postgres.tests.kit.PgBouncer;
@@ -133,9 +134,10 @@ class IdleTransactionsTest {
     @Test
     void a_reset_may_set_its_isolation_level_and_wait_for_longer_than_the_idle_timeout() throws Exception {
         PostgresStore store = PostgresStore.of(database.dataSource());
-        Fanout<Connection> fanout = Engines.on(store, 1).settings(SETTINGS).build();
+        Fanout<Connection> fanout =
+                Engines.on(Storage.of(store), 1).settings(SETTINGS).build();
         try (fanout) {
-            store.resetProjection(tx -> {
+            Storage.of(store).lifecycle().resetProjection(tx -> {
                 tx.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
                 try (Statement statement = tx.createStatement()) {
                     statement.execute("select 1");
@@ -152,13 +154,13 @@ class IdleTransactionsTest {
     @Test
     void a_repair_keeps_its_lock_for_longer_than_the_idle_timeout() throws Exception {
         PostgresStore store = PostgresStore.of(database.dataSource());
-        try (Fanout<Connection> fanout = Engines.on(store, 1)
+        try (Fanout<Connection> fanout = Engines.on(Storage.of(store), 1)
                 .settings(SETTINGS)
                 .child(Engines.CHILD, child -> child.of(Engines.STREAM).projection(event -> Outcome.applied()))
                 .build()) {
             Engines.append(fanout, "a");
-            Layout layout = store.leases().survey().layout();
-            AuditRecords audits = AuditRecords.of(store).orElseThrow();
+            Layout layout = Storage.of(store).leases().survey().layout();
+            AuditRecords audits = Storage.of(store).audits();
             AuditRecords.Scope scope = new AuditRecords.Scope(
                     layout.streams().get(0).no(), layout.attachments().get(0).no(), List.of());
             fanout.start();

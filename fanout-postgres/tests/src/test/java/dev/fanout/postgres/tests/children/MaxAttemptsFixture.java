@@ -17,7 +17,7 @@ import dev.fanout.Projection;
 import dev.fanout.Settings;
 import dev.fanout.Status.Problem;
 import dev.fanout.TransactionalProjection;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.tests.kit.Engines;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,7 +42,7 @@ abstract class MaxAttemptsFixture<T> {
     static final Duration NEVER = Duration.ofHours(1);
 
     /** A node's store, and the action that ends its access to the database, as a crash does. */
-    record Link<T>(Store<T> store, Runnable cut) {}
+    record Link<T>(Storage<T> store, Runnable cut) {}
 
     /** A call of the handler, with its {@link Fanout#attempt} and its {@link System#nanoTime}. */
     record Call(String event, int attempt, long nanos) {}
@@ -173,7 +173,7 @@ abstract class MaxAttemptsFixture<T> {
 
     void addNode(ChildSpec<T> child) {
         link = connect();
-        FanoutBuilder<T> builder = Fanout.builder(link.store()).settings(settings).stream(
+        FanoutBuilder<T> builder = Fanout.builder(link.store().asStore()).settings(settings).stream(
                         "orders", stream -> stream.entities(entityTypes).partitions(1))
                 .child(CHILD, any -> child)
                 .listener(new FanoutListener() {
@@ -195,7 +195,7 @@ abstract class MaxAttemptsFixture<T> {
     /** Replaces the only node, whose link is cut. Removing its registration saves the wait for its lease. */
     void replaceCrashedNode(ChildSpec<T> child) {
         running.remove(0).close(Duration.ofMillis(200));
-        try (Store<T> store = connect().store()) {
+        try (Storage<T> store = connect().store()) {
             store.leases().survey().nodes().forEach(dead -> store.leases().remove(dead.no()));
         }
         addNode(child);

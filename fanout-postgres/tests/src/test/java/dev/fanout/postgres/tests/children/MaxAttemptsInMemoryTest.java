@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.children;
 
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -15,7 +16,7 @@ class MaxAttemptsInMemoryTest extends MaxAttemptsScenarios<MemoryTransaction> {
     @Override
     Link<MemoryTransaction> connect() {
         MemoryStore store = database.connect();
-        return new Link<>(store, store::cut);
+        return new Link<>(Storage.of(store), store::cut);
     }
 
     @Override

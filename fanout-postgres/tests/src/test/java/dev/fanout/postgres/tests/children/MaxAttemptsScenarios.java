@@ -24,7 +24,7 @@ import dev.fanout.Status.Severity;
 import dev.fanout.internal.store.AttemptLimit;
 import dev.fanout.internal.store.EventAttempts;
 import dev.fanout.internal.store.Layout.Attachment;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.tests.kit.Warnings;
 import java.net.ConnectException;
 import java.sql.SQLException;
@@ -660,13 +660,13 @@ abstract class MaxAttemptsScenarios<T> extends MaxAttemptsFixture<T> {
         awaitFailedFallback("7");
         stop();
 
-        Store<T> store = connect().store();
-        try (Fanout<T> operator = Fanout.builder(store).build()) {
+        Storage<T> store = connect().store();
+        try (Fanout<T> operator = Fanout.builder(store.asStore()).build()) {
             operator.children().requeue(CHILD);
             Attachment attachment =
                     store.leases().survey().layout().attachments().get(0);
             long entity = store.parked().requests(attachment, 0, 1).get(0).entityNo();
-            EventAttempts counts = store.extension(EventAttempts.class).orElseThrow();
+            EventAttempts counts = store.eventAttempts();
             assertThat(counts.count(attachment, entity).orElseThrow().summary()).contains("Lovelace");
 
             assertThat(operator.erase(order("7"))).isTrue();
@@ -861,11 +861,7 @@ abstract class MaxAttemptsScenarios<T> extends MaxAttemptsFixture<T> {
     }
 
     private Collection<AttemptLimit> storedLimits() {
-        return link.store()
-                .extension(EventAttempts.class)
-                .orElseThrow()
-                .limits()
-                .values();
+        return link.store().eventAttempts().limits().values();
     }
 
     private void assertRefused(ChildSpec<T> child, String... words) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.ChildSpec;
 import dev.fanout.Outcome;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -58,9 +59,9 @@ class MaxAttemptsTest extends MaxAttemptsScenarios<Connection> {
             pools.add(pool);
         }
         return new Link<>(
-                PostgresStore.builder(pool)
+                Storage.of(PostgresStore.builder(pool)
                         .schema(restricted ? "limited" : "fanout")
-                        .build(),
+                        .build()),
                 pool::close);
     }
 

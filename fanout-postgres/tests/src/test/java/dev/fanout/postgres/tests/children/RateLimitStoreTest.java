@@ -21,6 +21,7 @@ import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.internal.ratelimit.TokenBucket;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.RateLimitRecords;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
@@ -137,7 +138,7 @@ class RateLimitStoreTest {
     void reservations_follow_each_other_whatever_the_clock_and_the_earlier_rate() {
         PostgresStore store = PostgresStore.of(pool);
         engines.add(Fanout.builder(store).build());
-        RateLimitRecords records = RateLimitRecords.of(store).orElseThrow();
+        RateLimitRecords records = Storage.of(store).rateLimits();
 
         assertThat(records.reserve(CHILD, HOURLY, 1)).isZero();
         assertThat(records.reserve(CHILD, HOURLY, 1)).isBetween(Duration.ofMinutes(55), Duration.ofHours(1));
@@ -157,13 +158,13 @@ class RateLimitStoreTest {
     @Test
     void an_override_that_is_set_and_reset_between_two_surveys_ends() {
         PostgresStore store = PostgresStore.of(pool);
-        Fanout<Connection> fanout = Engines.on(store, 1)
+        Fanout<Connection> fanout = Engines.on(Storage.of(store), 1)
                 .child("partner", child -> child.of(STREAM).projection(event -> count()))
                 .build();
         engines.add(fanout);
-        RateLimiter limiter = new RateLimiter(store, new ChildRegistry<>(List.of()), Engines.BRISK);
+        RateLimiter limiter = new RateLimiter(Storage.of(store), new ChildRegistry<>(List.of()), Engines.BRISK);
         fanout.rateLimits().set(Target.ofRebuild("partner"), HOURLY);
-        Layout layout = store.leases().survey().layout();
+        Layout layout = Storage.of(store).leases().survey().layout();
 
         fanout.rateLimits().set(CHILD, HOURLY);
         limiter.onSurvey(layout, List.of(), false);
@@ -171,7 +172,7 @@ class RateLimitStoreTest {
         bucket.settle(100, 0);
         assertThat(bucket.take(100)).as("returned permits build no burst").isOne();
         fanout.rateLimits().reset(CHILD);
-        limiter.onSurvey(store.leases().survey().layout(), List.of(), false);
+        limiter.onSurvey(Storage.of(store).leases().survey().layout(), List.of(), false);
 
         assertThat(limiter.childBucket("partner", false)).isNull();
     }

@@ -119,7 +119,7 @@ final class Children {
 
         @Override
         public <T> String on(Side<T> side) {
-            return words(side.store.open(World.declaration(partitions)), side.book);
+            return words(side.store.lifecycle().open(World.declaration(partitions)), side.book);
         }
     }
 }

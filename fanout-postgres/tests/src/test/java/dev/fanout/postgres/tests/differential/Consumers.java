@@ -105,7 +105,7 @@ final class Consumers {
             List<Long> numbers = lines.stream().map(side.lines::no).toList();
             Duration lease = over ? Duration.ZERO : LONG;
             List<Claim> claims = plain
-                    ? side.store.claims().claimPlain(numbers, most, lease)
+                    ? side.store.claims().claimInBulk(numbers, most, lease).claims()
                     : side.store.claims().claim(numbers, most, lease, 2);
             side.lines.took(sorted(claims, side));
             return words(claims, side) + Retries.items(side, claims) + (isInOrder(claims) ? "" : "\n    out of order");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.differential;
 
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -16,7 +16,7 @@ import java.util.concurrent.Callable;
 interface Host<T> extends AutoCloseable {
 
     /** A store on a database that holds the declared streams and children, and nothing else. */
-    Store<T> fresh() throws Exception;
+    Storage<T> fresh() throws Exception;
 
     T begin(int slot) throws Exception;
 

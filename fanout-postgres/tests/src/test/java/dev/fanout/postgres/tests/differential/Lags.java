@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.differential;
 
+import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.Lag;
 import dev.fanout.internal.store.Lag.Failed;
 import dev.fanout.internal.store.Lag.Lane;
@@ -21,7 +22,10 @@ final class Lags {
         @Override
         public <T> String on(Side<T> side) {
             int attachment = place.attachment(side).no();
-            side.store.lag().failed(List.of(new Failed(attachment, place.partition(), "cause " + nth)));
+            side.store
+                    .failureFacts()
+                    .failed(List.of(new FailureFacts.Failure(
+                            new Failed(attachment, place.partition(), "cause " + nth), FailureFacts.Kind.OTHER, null)));
             return "failed";
         }
     }

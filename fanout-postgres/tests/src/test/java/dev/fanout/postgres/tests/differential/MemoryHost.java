@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.differential;
 
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -17,10 +17,10 @@ final class MemoryHost implements Host<MemoryTransaction> {
     private MemoryDatabase database = MemoryDatabase.create();
 
     @Override
-    public Store<MemoryTransaction> fresh() {
+    public Storage<MemoryTransaction> fresh() {
         database = MemoryDatabase.create();
-        Store<MemoryTransaction> store = database.connect(VirtualPlatform.seeded(0));
-        store.open(World.declaration());
+        Storage<MemoryTransaction> store = Storage.of(database.connect(VirtualPlatform.seeded(0)));
+        store.lifecycle().open(World.declaration());
         return store;
     }
 

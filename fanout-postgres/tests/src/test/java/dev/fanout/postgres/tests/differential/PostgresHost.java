@@ -2,7 +2,7 @@
 package dev.fanout.postgres.tests.differential;
 
 import com.zaxxer.hikari.HikariDataSource;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.TestDatabase;
@@ -87,25 +87,25 @@ final class PostgresHost implements Host<Connection> {
     }
 
     @Override
-    public Store<Connection> fresh() throws SQLException {
+    public Storage<Connection> fresh() throws SQLException {
         for (Connection slot : slots) {
             slot.rollback();
         }
         if (isOpen) {
-            boolean restored = store.leases().survey().incarnation().no() > 0;
+            boolean restored = Storage.of(store).leases().survey().incarnation().no() > 0;
             execute(own, EMPTY);
             if (restored) {
                 // A store that has seen a later incarnation would take the emptied tables for another restore.
                 store.close();
                 store = PostgresStore.of(changed);
-                store.open(World.declaration());
+                Storage.of(store).lifecycle().open(World.declaration());
             }
         } else {
-            store.open(World.declaration());
+            Storage.of(store).lifecycle().open(World.declaration());
             execute(own, KEEP);
             isOpen = true;
         }
-        return store;
+        return Storage.of(store);
     }
 
     @Override

@@ -32,7 +32,7 @@ record RateOperation(Action action, Target target, Source source, Rate rate) imp
 
     @Override
     public <T> String on(Side<T> side) {
-        RateLimitRecords records = RateLimitRecords.of(side.store).orElseThrow();
+        RateLimitRecords records = side.store.rateLimits();
         long before = records.stamp();
         String answer = "";
         switch (action) {

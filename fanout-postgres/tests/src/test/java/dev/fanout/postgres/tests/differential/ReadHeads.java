@@ -2,7 +2,6 @@
 package dev.fanout.postgres.tests.differential;
 
 import dev.fanout.internal.store.Log;
-import dev.fanout.internal.store.LogHeads;
 import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.util.HashMap;
@@ -14,7 +13,7 @@ record ReadHeads(String stream) implements Operation {
 
     @Override
     public <T> String on(Side<T> side) {
-        LogHeads heads = side.store.extension(LogHeads.class).orElseThrow();
+        Log heads = side.store.log();
         return "waiting "
                 + heads.upstreamWaits(stream).stream().map(Optional::isPresent).toList()
                 + heads.heads(stream)
@@ -22,14 +21,14 @@ record ReadHeads(String stream) implements Operation {
                         .orElse("");
     }
 
-    private static String describe(LogHeads.Snapshot snapshot, LogHeads heads, Log log) {
+    private static String describe(Log.Snapshot snapshot, Log heads, Log log) {
         Map<Long, Long> from = new HashMap<>();
         log.read(new StreamPartition(snapshot.stream(), 0), 0, 10, 100_000, Duration.ZERO)
                 .records()
                 .forEach(record ->
                         from.putIfAbsent(record.entityNo(), record.event().version()));
         return ", sets " + snapshot.setSizes() + ", heads "
-                + snapshot.heads().stream().map(LogHeads.Head::position).toList() + ", erased up to "
+                + snapshot.heads().stream().map(Log.Head::position).toList() + ", erased up to "
                 + heads.erasedUpTo(from).values().stream().sorted().toList();
     }
 }

@@ -3,12 +3,11 @@ package dev.fanout.postgres.tests.differential;
 
 import dev.fanout.EntityRef;
 import dev.fanout.HistoryPolicy;
-import dev.fanout.internal.store.ErasureEvidence;
 import dev.fanout.internal.store.Erasures;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.History.Batch;
 import dev.fanout.internal.store.History.Numbered;
-import dev.fanout.internal.store.HistoryPolicies;
-import dev.fanout.internal.store.HistoryPolicies.Batch;
-import dev.fanout.internal.store.HistoryPolicies.Rule;
+import dev.fanout.internal.store.History.Rule;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import java.time.Duration;
@@ -56,8 +55,8 @@ final class Removals {
         return all;
     }
 
-    private static HistoryPolicies policies(Side<?> side) {
-        return HistoryPolicies.of(side.store).orElseThrow();
+    private static History policies(Side<?> side) {
+        return side.store.history();
     }
 
     private static Layout layout(Side<?> side) {
@@ -175,7 +174,7 @@ final class Removals {
     record ReadEvidence() implements Operation {
         @Override
         public <T> String on(Side<T> side) {
-            ErasureEvidence evidence = ErasureEvidence.of(side.store);
+            Erasures evidence = side.store.erasures();
             boolean exact = policies(side).policies().values().stream()
                     .allMatch(policy -> policy.window().isEmpty());
             List<String> lines = new ArrayList<>();

@@ -3,14 +3,12 @@ package dev.fanout.postgres.tests.differential;
 
 import dev.fanout.EntityRef;
 import dev.fanout.InstanceSpec;
-import dev.fanout.internal.store.BoundedUnparking;
 import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.ItemRetries;
 import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Parked.Action;
 import dev.fanout.internal.store.Parked.Position;
-import dev.fanout.internal.store.ParkedSelections;
-import dev.fanout.internal.store.ScheduledRetries;
 import dev.fanout.postgres.tests.differential.Steps.Place;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,8 +22,7 @@ final class Retries {
     private static final Duration LONG = Duration.ofHours(1);
     private static final List<List<Duration>> SCHEDULES =
             List.of(List.of(Duration.ZERO), List.of(Duration.ZERO, LONG), List.of(LONG, Duration.ZERO));
-    private static final List<Instant> BOUNDS =
-            List.of(Instant.EPOCH, ParkedSelections.UNBOUNDED, ParkedSelections.UNBOUNDED);
+    private static final List<Instant> BOUNDS = List.of(Instant.EPOCH, Parked.UNBOUNDED, Parked.UNBOUNDED);
 
     private Retries() {}
 
@@ -50,19 +47,14 @@ final class Retries {
     record RetryParked(Place place, List<Duration> schedule) implements Operation {
         @Override
         public <T> String on(Side<T> side) {
-            return "retried "
-                    + side.store
-                            .extension(ScheduledRetries.class)
-                            .orElseThrow()
-                            .retryParked(place.attachment(side), schedule, ALL);
+            return "retried " + side.store.parked().retryParked(place.attachment(side), schedule, ALL);
         }
     }
 
     record RetryQueue(List<Duration> schedule) implements Operation {
         @Override
         public <T> String on(Side<T> side) {
-            ScheduledRetries retries =
-                    side.store.extension(ScheduledRetries.class).orElseThrow();
+            Parked retries = side.store.parked();
             return "retried " + retries.retryDead(World.QUEUE, schedule, ALL)
                     + sorted(retries.takeDueInstanceEntities(World.QUEUE, schedule, ALL).stream());
         }
@@ -71,7 +63,7 @@ final class Retries {
     record MarkFailing(String name, boolean fails) implements Operation {
         @Override
         public <T> String on(Side<T> side) {
-            ItemRetries retries = side.store.extension(ItemRetries.class).orElseThrow();
+            ItemRetries retries = side.store.itemRetries();
             InstanceSpec spec = World.spec(name);
             side.store
                     .claims()
@@ -84,8 +76,7 @@ final class Retries {
     record Select(Place place, EntityRef entity, Instant publishedUntil, Action action) implements Operation {
         @Override
         public <T> String on(Side<T> side) {
-            ParkedSelections selections =
-                    side.store.extension(ParkedSelections.class).orElseThrow();
+            Parked selections = side.store.parked();
             Attachment child = place.attachment(side);
             var found = selections.search(
                     child, "", entity == null ? "" : entity.id(), "", new Position(Instant.EPOCH, 0), ALL);
@@ -104,15 +95,14 @@ final class Retries {
             InstanceSpec spec = World.spec(name);
             return "unparked "
                     + side.store
-                            .extension(BoundedUnparking.class)
-                            .orElseThrow()
+                            .boundedUnparking()
                             .unparkUntil(World.QUEUE, spec.tenant(), spec.id(), Optional.empty(), until, discards);
         }
     }
 
     /** Describes the stalled items, the failing instances, and the requeued ones among some claims. */
     static String items(Side<?> side, List<Claim> claims) {
-        ItemRetries retries = side.store.extension(ItemRetries.class).orElseThrow();
+        ItemRetries retries = side.store.itemRetries();
         return "\n    requeued " + sorted(retries.requeued(claims).values().stream()) + ", stalled "
                 + sorted(retries.stalled(2, Duration.ZERO, LONG).stream()
                         .map(items -> List.of(items.requeued(), items.items())))

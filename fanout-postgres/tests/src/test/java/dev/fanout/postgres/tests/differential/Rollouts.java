@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.differential;
 
+import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.Declaration;
-import dev.fanout.internal.store.DeclaredDelays;
 import dev.fanout.internal.store.FilterHistories;
 import java.time.Duration;
 import java.util.List;
@@ -49,11 +49,11 @@ final class Rollouts {
     }
 
     private static FilterHistories histories(Side<?> side) {
-        return side.store.extension(FilterHistories.class).orElseThrow();
+        return side.store.filterHistories();
     }
 
-    private static DeclaredDelays delays(Side<?> side) {
-        return side.store.extension(DeclaredDelays.class).orElseThrow();
+    private static Attachments delays(Side<?> side) {
+        return side.store.attachments();
     }
 
     record Declare(String child, String filter) implements Operation {
@@ -72,7 +72,9 @@ final class Rollouts {
                     usual.epoch(),
                     null);
             return Children.words(
-                    side.store.open(new Declaration(all.streams(), List.of(changed), all.codec(), all.settings())),
+                    side.store
+                            .lifecycle()
+                            .open(new Declaration(all.streams(), List.of(changed), all.codec(), all.settings())),
                     side.book);
         }
     }

@@ -3,7 +3,7 @@ package dev.fanout.postgres.tests.differential;
 
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 final class Side<T> {
 
     final Host<T> host;
-    final Store<T> store;
+    final Storage<T> store;
     final List<Slot<T>> slots = new ArrayList<>();
     final Book book = new Book();
     final Lines lines = new Lines();
@@ -26,7 +26,7 @@ final class Side<T> {
     /** How the next statement of the application meets a lock. */
     Host.Meeting meeting = Host.Meeting.NEVER;
 
-    private Side(Host<T> host, Store<T> store) {
+    private Side(Host<T> host, Storage<T> store) {
         this.host = host;
         this.store = store;
         for (int no = 0; no < World.SLOTS; no++) {

@@ -52,7 +52,7 @@ record TimerOperation(Kind kind, String name, EntityRef entity, int second) impl
 
     @Override
     public <T> String on(Side<T> side) throws Exception {
-        Timers<T> timers = Timers.of(side.store).orElseThrow();
+        Timers<T> timers = side.store.timers();
         Timers.Key key = new Timers.Key(entity.tenant(), name);
         List<Object> results = new ArrayList<>();
         List<Timers.Due> claimed = new ArrayList<>();

@@ -18,6 +18,7 @@ import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.Frontier;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Outbox;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.internal.jdbc.CopyGuard;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
@@ -114,11 +115,12 @@ class ConnectionOptionsTest {
     void a_stale_relay_publishes_nothing_with(String options) throws Exception {
         try (HikariDataSource pool = pool(database.name(), options);
                 Shop shop = Shop.on(pool)) {
-            shop.store().appends().inTransaction(tx -> shop.append(tx, "a", "asset.created"));
+            Storage.of(shop.store()).appends().inTransaction(tx -> shop.append(tx, "a", "asset.created"));
             Outbox.Request stale = new Outbox.Request(
                     new Lease("lane/0", 1, 1), 0, Frontier.START, true, true, 10, 1 << 20, true, Map.of(), false);
             for (int i = 0; i < ROUNDS; i++) {
-                assertThatThrownBy(() -> shop.store().outbox().publish(stale)).isInstanceOf(FencedException.class);
+                assertThatThrownBy(() -> Storage.of(shop.store()).outbox().publish(stale))
+                        .isInstanceOf(FencedException.class);
             }
             assertThat(database.number("select count(*) from fanout.log")).isZero();
         }

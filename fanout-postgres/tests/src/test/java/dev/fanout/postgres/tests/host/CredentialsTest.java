@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.util.Credentials;
 import dev.fanout.Fanout;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.internal.jdbc.DirectConnections;
 import dev.fanout.postgres.tests.kit.Engines;
@@ -116,7 +117,7 @@ class CredentialsTest {
     @Test
     void the_pool_made_by_connect_has_its_socket_timeout() throws Exception {
         PostgresStore store = PostgresStore.connect(database.jdbcUrl(), database.user(), database.password());
-        try (Fanout<Connection> fanout = Engines.on(store, 1).build()) {
+        try (Fanout<Connection> fanout = Engines.on(Storage.of(store), 1).build()) {
             assertThat(fanout.inTransaction(Connection::getNetworkTimeout)).isEqualTo(60_000);
         }
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Applied;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
@@ -43,7 +44,8 @@ class InheritedValuesTest {
         try (URLClassLoader loader = new URLClassLoader(new URL[0], original)) {
             Thread.currentThread().setContextClassLoader(loader);
             try (Fanout<Connection> fanout = Engines.on(
-                            PostgresStore.connect(database.jdbcUrl(), database.user(), database.password()), 1)
+                            Storage.of(PostgresStore.connect(database.jdbcUrl(), database.user(), database.password())),
+                            1)
                     .child(
                             Engines.CHILD,
                             c -> c.of(Engines.STREAM).concurrency(16).projection(event -> {

@@ -22,6 +22,7 @@ import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
 import dev.fanout.documents.DocumentStream;
 import dev.fanout.documents.Documents;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.AuditQuery;
 import dev.fanout.postgres.Doctor;
 import dev.fanout.postgres.PostgresStore;
@@ -114,7 +115,8 @@ class JtaTransactionTest {
         }
         // The direct data source of a Quarkus application may enlist its connections too.
         PostgresStore store = commit ? PostgresStore.builder(pool).direct(pool).build() : PostgresStore.of(pool);
-        FanoutBuilder<Connection> builder = Engines.on(store, 1).settings(Engines.BRISK.leaseLength(PATIENCE));
+        FanoutBuilder<Connection> builder =
+                Engines.on(Storage.of(store), 1).settings(Engines.BRISK.leaseLength(PATIENCE));
         DocumentStream products = PRODUCTS.installTriggers().declare(builder);
         try (Fanout<Connection> fanout = builder.child(
                         "search", child -> child.of(Engines.STREAM).projection(new Diary()))

@@ -11,6 +11,7 @@ import dev.fanout.AppendRefusedException;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.postgres.tests.kit.Warnings;
@@ -160,7 +161,8 @@ class NestedTransactionsTest {
         PostgresStore otherSchema = PostgresStore.builder(pool).schema("other").build();
         try (TestDatabase second = database.server().createDatabase();
                 Fanout<Connection> inDatabase = Engines.on(second.pool(2)).build();
-                Fanout<Connection> inSchema = Engines.on(otherSchema, 1).build()) {
+                Fanout<Connection> inSchema =
+                        Engines.on(Storage.of(otherSchema), 1).build()) {
             fanout.inTransaction(tx -> {
                 // These two ids have the same hash code.
                 fanout.append(tx, List.of(renamed, Engines.renamed(id + "Aa")));

@@ -13,6 +13,7 @@ import dev.fanout.Fanout;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.WakeMode;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Diary;
 import dev.fanout.postgres.tests.kit.Engines;
@@ -161,7 +162,7 @@ class PgBouncerTest {
     }
 
     private Fanout<Connection> engine(PostgresStore store, WakeMode mode) {
-        return Engines.on(store, 1)
+        return Engines.on(Storage.of(store), 1)
                 .settings(Engines.BRISK.wakeMode(mode))
                 .child(
                         Engines.CHILD,

@@ -4,6 +4,7 @@ package dev.fanout.postgres.tests.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Shop;
 import dev.fanout.testkit.FanoutTest;
@@ -56,7 +57,7 @@ class PoolsTest {
                 PostgresStore store = PostgresStore.of(pool)) {
             tx.setAutoCommit(false);
 
-            assertThat(store.appends().layout(tx).orElseThrow().stream("assets"))
+            assertThat(Storage.of(store).appends().layout(tx).orElseThrow().stream("assets"))
                     .isPresent();
         }
     }
@@ -70,8 +71,8 @@ class PoolsTest {
             pool.setMaximumPoolSize(2);
             pool.setAutoCommit(false);
             try (Shop shop = Shop.on(pool)) {
-                shop.store().appends().inTransaction(tx -> shop.append(tx, "a", "asset.created"));
-                long node = shop.store().leases().join("node", Duration.ofSeconds(10), Set.of());
+                Storage.of(shop.store()).appends().inTransaction(tx -> shop.append(tx, "a", "asset.created"));
+                long node = Storage.of(shop.store()).leases().join("node", Duration.ofSeconds(10), Set.of());
 
                 assertThat(database.number("select count(*) from fanout.stream"))
                         .isEqualTo(1);
@@ -93,7 +94,7 @@ class PoolsTest {
             for (boolean autoCommit : new boolean[] {true, false}) {
                 only.setAutoCommit(autoCommit);
                 shop.find("a");
-                shop.store().leases().survey();
+                Storage.of(shop.store()).leases().survey();
                 assertThat(only.getAutoCommit()).isEqualTo(autoCommit);
             }
         }

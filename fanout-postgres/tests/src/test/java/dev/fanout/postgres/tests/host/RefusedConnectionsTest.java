@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.AppendRefusedException;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Shop;
 import dev.fanout.testkit.FanoutTest;
@@ -107,7 +108,7 @@ class RefusedConnectionsTest {
                         .schema("nowhere")
                         .build();
                 Connection tx = begin()) {
-            assertThat(store.appends().layout(tx)).isEmpty();
+            assertThat(Storage.of(store).appends().layout(tx)).isEmpty();
             execute(tx, "select 1");
         }
     }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.fanout.Append;
 import dev.fanout.Fanout;
 import dev.fanout.VersionConflictException;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.postgres.tests.kit.SkewedStore;
@@ -42,8 +43,9 @@ class RoundTripsTest {
         database.reset();
         proxy = TcpProxy.inFrontOf(database.jdbcUrl());
         tx = connect(proxy, database);
-        store = new SkewedStore(PostgresStore.of(database.dataSource()), Duration.ZERO);
-        fanout = Engines.on(store, 1).stream("audit", stream -> stream).build();
+        store = new SkewedStore(Storage.of(PostgresStore.of(database.dataSource())), Duration.ZERO);
+        fanout = Engines.on(Storage.of(store), 1).stream("audit", stream -> stream)
+                .build();
     }
 
     @BeforeEach

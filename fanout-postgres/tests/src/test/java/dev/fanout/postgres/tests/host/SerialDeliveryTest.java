@@ -9,6 +9,7 @@ import dev.fanout.Fanout;
 import dev.fanout.internal.bridge.DeliveryTransaction;
 import dev.fanout.internal.bridge.SharedTransaction;
 import dev.fanout.internal.store.Cursors;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.PgBouncer;
 import dev.fanout.testkit.FanoutTest;
@@ -152,7 +153,7 @@ class SerialDeliveryTest {
         PostgresStore store = PostgresStore.of(pool);
         opened.push(Fanout.builder(store).stream("orders", stream -> stream.entities("order"))
                 .build());
-        return store.cursors();
+        return Storage.of(store).cursors();
     }
 
     private static Cursors.Delivery<Connection> serial(Cursors.Delivery<Connection> work, BooleanSupplier mayStart) {

@@ -10,6 +10,7 @@ import dev.fanout.FanoutBuilder;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Diary;
 import dev.fanout.postgres.tests.kit.Engines;
@@ -148,8 +149,12 @@ class PhantomEventTest {
     }
 
     private FanoutBuilder<Connection> engine(String schema) {
-        return Engines.on(PostgresStore.builder(database.pool(4)).schema(schema).build(), 1).settings(QUIET).stream(
-                "invoices", stream -> stream.entities("invoice"));
+        return Engines.on(
+                Storage.of(
+                        PostgresStore.builder(database.pool(4)).schema(schema).build()),
+                1)
+                .settings(QUIET)
+                .stream("invoices", stream -> stream.entities("invoice"));
     }
 
     private FanoutBuilder<Connection> withExternal(FanoutBuilder<Connection> builder) {

@@ -7,8 +7,8 @@ import dev.fanout.FanoutBuilder;
 import dev.fanout.Projection;
 import dev.fanout.Settings;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.store.Appends;
-import dev.fanout.internal.store.Store;
+import dev.fanout.Work;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -47,11 +47,11 @@ public final class Engines {
     }
 
     public static FanoutBuilder<Connection> on(DataSource dataSource, int partitions) {
-        return on(PostgresStore.of(dataSource), partitions);
+        return on(Storage.of(PostgresStore.of(dataSource)), partitions);
     }
 
-    public static FanoutBuilder<Connection> on(Store<Connection> store, int partitions) {
-        return Fanout.builder(store).settings(BRISK).stream(
+    public static FanoutBuilder<Connection> on(Storage<Connection> store, int partitions) {
+        return Fanout.builder(store.asStore()).settings(BRISK).stream(
                 STREAM, stream -> stream.entities("asset").partitions(partitions));
     }
 
@@ -89,7 +89,7 @@ public final class Engines {
      * What a host does whose pool still holds connections to a server that is gone: rolls back, and does its work again. A
      * transaction whose end was not heard of may have been committed.
      */
-    public static <R> R again(Fanout<Connection> fanout, Appends.Work<Connection, R> work) {
+    public static <R> R again(Fanout<Connection> fanout, Work<Connection, R> work) {
         AtomicReference<R> result = new AtomicReference<>();
         Awaitility.await()
                 .atMost(PATIENCE)

@@ -13,6 +13,7 @@ import dev.fanout.internal.store.Appends.Result;
 import dev.fanout.internal.store.Appends.Route;
 import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import java.sql.Connection;
 import java.util.List;
@@ -40,7 +41,7 @@ public final class Shop implements AutoCloseable {
 
     public Shop(PostgresStore store, Settings settings) {
         this.store = store;
-        this.layout = store.open(new Declaration(List.of(ASSETS), List.of(), CODEC, settings));
+        this.layout = Storage.of(store).lifecycle().open(new Declaration(List.of(ASSETS), List.of(), CODEC, settings));
     }
 
     public static Shop on(DataSource dataSource) {
@@ -61,7 +62,10 @@ public final class Shop implements AutoCloseable {
 
     /** Appends events of these types to an asset; answers the version after the last. */
     public long append(Connection tx, String id, String... types) {
-        return written(store.appends().append(tx, List.of(asset(id, types))).get(0));
+        return written(Storage.of(store)
+                .appends()
+                .append(tx, List.of(asset(id, types)))
+                .get(0));
     }
 
     public static long written(Result result) {
@@ -89,7 +93,9 @@ public final class Shop implements AutoCloseable {
 
     public Optional<Entity> find(String id) {
         try {
-            return store.appends().inTransaction(tx -> store.appends().find(tx, EntityRef.of("asset", id)));
+            return Storage.of(store)
+                    .appends()
+                    .inTransaction(tx -> Storage.of(store).appends().find(tx, EntityRef.of("asset", id)));
         } catch (Exception e) {
             throw new IllegalStateException(e);
         }

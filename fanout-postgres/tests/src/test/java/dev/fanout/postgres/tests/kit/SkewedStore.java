@@ -1,28 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.kit;
 
-import dev.fanout.internal.store.Appends;
-import dev.fanout.internal.store.Cursors;
+import dev.fanout.Store;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.Store;
-import dev.fanout.testkit.internal.ForwardingStore;
+import dev.fanout.internal.store.Storage;
+import dev.fanout.testkit.internal.Parts;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A store in a process whose clock is wrong. The only clock that an engine reads is its platform's. */
-public final class SkewedStore extends ForwardingStore<Connection> {
+public final class SkewedStore extends Store<Connection> {
 
-    private final Store<Connection> real;
+    private final Storage<Connection> storage;
     private final AtomicLong skew;
-    private final Platform platform;
 
-    public SkewedStore(Store<Connection> real, Duration skew) {
-        super(real);
-        this.real = real;
+    public SkewedStore(Storage<Connection> real, Duration skew) {
         this.skew = new AtomicLong(skew.toNanos());
-        this.platform = new Skewed(real.platform(), this.skew);
+        this.storage = Parts.with(real, Platform.class, new Skewed(real.platform(), this.skew));
     }
 
     /** Puts the clock forward, as if so much time had passed. */
@@ -64,17 +60,7 @@ public final class SkewedStore extends ForwardingStore<Connection> {
     }
 
     @Override
-    public Platform platform() {
-        return platform;
-    }
-
-    @Override
-    public Appends<Connection> appends() {
-        return real.appends();
-    }
-
-    @Override
-    public Cursors<Connection> cursors() {
-        return real.cursors();
+    protected Storage<Connection> storage() {
+        return storage;
     }
 }

@@ -11,6 +11,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Rebuild;
 import dev.fanout.Status;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.postgres.tests.kit.Warnings;
 import dev.fanout.testkit.FanoutTest;
@@ -57,7 +58,8 @@ class RebuildLagTest {
     @BeforeEach
     void fill() throws Exception {
         watched = new Watched(database);
-        fanout = watched.keep(watched.engine(watched.store(), new Search()).build());
+        fanout = watched.keep(
+                watched.engine(Storage.of(watched.store()), new Search()).build());
         fanout.start();
         for (int i = 0; i < EVENTS; i++) {
             Engines.append(fanout, "a" + i % 7);

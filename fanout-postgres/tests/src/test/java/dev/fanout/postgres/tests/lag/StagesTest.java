@@ -12,6 +12,7 @@ import dev.fanout.FanoutListener;
 import dev.fanout.Outcome;
 import dev.fanout.Status;
 import dev.fanout.Status.State;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.FaultyStore;
@@ -48,7 +49,8 @@ class StagesTest {
         watched = new Watched(database);
         store = FaultyStore.around(watched.store());
         fanout = watched.keep(watched.engine(
-                        store, event -> down ? Outcome.failed(new IllegalStateException("down")) : Outcome.applied())
+                        Storage.of(store),
+                        event -> down ? Outcome.failed(new IllegalStateException("down")) : Outcome.applied())
                 .listener(new FanoutListener() {
                     @Override
                     public void lagChanged(String resource, Status.Lag lag) {

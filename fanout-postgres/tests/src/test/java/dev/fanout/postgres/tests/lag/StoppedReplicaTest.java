@@ -8,6 +8,7 @@ import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.Status;
 import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -34,7 +35,7 @@ class StoppedReplicaTest {
         try (Fanout<Connection> observer = Fanout.builder(store).stream("assets", s -> s.entities("asset"))
                 .child("search", c -> c.of("assets").projection(event -> Outcome.applied()))
                 .build()) {
-            Leases leases = store.leases();
+            Leases leases = Storage.of(store).leases();
             long old = leases.join("old", LEASE, Set.of("search"));
             long young = leases.join("young", LEASE, Set.of("search"));
             beat(leases, young, 8);

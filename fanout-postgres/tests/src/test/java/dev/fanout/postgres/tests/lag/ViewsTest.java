@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.fanout.Append;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -49,7 +50,7 @@ class ViewsTest {
     void build() {
         watched = new Watched(database);
         fanout = watched.keep(watched.engine(
-                        watched.store(),
+                        Storage.of(watched.store()),
                         event -> event.entity().id().startsWith("bad") ? Outcome.park("no good") : Outcome.applied())
                 .settings(Engines.BRISK.awakeFor(Duration.ofMinutes(1)))
                 .nodeName("node-a")

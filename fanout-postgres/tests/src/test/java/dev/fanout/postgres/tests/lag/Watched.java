@@ -8,7 +8,7 @@ import dev.fanout.FanoutBuilder;
 import dev.fanout.LagLimits;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.MigrationMode;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
@@ -45,8 +45,8 @@ final class Watched implements AutoCloseable {
     }
 
     /** Streams and children of all kinds: one applies, one is picky, one waits for an hour. */
-    FanoutBuilder<Connection> engine(Store<Connection> store, Projection search) {
-        return Fanout.builder(store)
+    FanoutBuilder<Connection> engine(Storage<Connection> store, Projection search) {
+        return Fanout.builder(store.asStore())
                 .settings(Engines.BRISK)
                 .lagLimits(LagLimits.defaults().late(Duration.ofMillis(500)).stuck(Duration.ofSeconds(1)))
                 .stream("assets", s -> s.entities("asset").partitions(2))

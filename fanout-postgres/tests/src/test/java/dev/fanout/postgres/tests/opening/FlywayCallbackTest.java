@@ -9,6 +9,7 @@ import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
 import dev.fanout.documents.Documents;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.MigrationMode;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.flyway.FanoutCallback;
@@ -249,8 +250,8 @@ class FlywayCallbackTest {
                 .migration(MigrationMode.VALIDATE)
                 .build()) {
             Shop shop = new Shop(store);
-            store.checkMayRun();
-            store.appends().inTransaction(tx -> shop.append(tx, "2", "asset.renamed"));
+            Storage.of(store).lifecycle().checkMayRun();
+            Storage.of(store).appends().inTransaction(tx -> shop.append(tx, "2", "asset.renamed"));
         } catch (RuntimeException e) {
             throw e;
         } catch (Exception e) {

@@ -3,6 +3,7 @@ package dev.fanout.postgres.tests.opening;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.tests.kit.Shop;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -57,7 +58,8 @@ class HostMigrationsTest {
         }
 
         try (Shop shop = Shop.on(withSearchPath(database, "decoy"))) {
-            long version = shop.store().appends().inTransaction(tx -> shop.append(tx, "a", "asset.renamed"));
+            long version =
+                    Storage.of(shop.store()).appends().inTransaction(tx -> shop.append(tx, "a", "asset.renamed"));
 
             assertThat(version).isEqualTo(1);
         }

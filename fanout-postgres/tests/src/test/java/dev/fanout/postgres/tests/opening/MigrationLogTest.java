@@ -3,6 +3,7 @@ package dev.fanout.postgres.tests.opening;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.postgres.tests.kit.Warnings;
@@ -18,7 +19,11 @@ class MigrationLogTest {
     @Test
     void the_first_start_logs_only_the_installed_version(TestDatabase database) {
         try (Warnings log = new Warnings()) {
-            Engines.on(PostgresStore.builder(database.pool(4)).schema("fresh").build(), 1)
+            Engines.on(
+                            Storage.of(PostgresStore.builder(database.pool(4))
+                                    .schema("fresh")
+                                    .build()),
+                            1)
                     .build()
                     .close();
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.StartRefusedException;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.MigrationMode;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Shop;
@@ -77,7 +78,7 @@ class OccupiedSchemaTest {
                 .schema("public")
                 .migration(mode)
                 .build()) {
-            store.open(Shop.declaration(Shop.ASSETS));
+            Storage.of(store).lifecycle().open(Shop.declaration(Shop.ASSETS));
         }
     }
 }

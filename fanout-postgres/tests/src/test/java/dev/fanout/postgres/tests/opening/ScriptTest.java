@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.Fanout;
 import dev.fanout.StartRefusedException;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.MigrationMode;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Shop;
@@ -75,7 +76,7 @@ class ScriptTest {
         shop("dba_worker").close();
 
         try (Shop api = shop("dba_api")) {
-            api.store().appends().inTransaction(tx -> api.append(tx, "a", "asset.renamed"));
+            Storage.of(api.store()).appends().inTransaction(tx -> api.append(tx, "a", "asset.renamed"));
             assertThat(api.version("a")).isEqualTo(1);
         }
         assertThat(database.number("select count(*) from dba.outbox")).isEqualTo(1);
@@ -103,11 +104,12 @@ class ScriptTest {
     @Test
     void a_runner_does_all_that_a_runner_does() {
         try (Shop worker = shop("dba_worker")) {
-            long node = worker.store().leases().join("worker", Duration.ofSeconds(10), Set.of());
-            assertThat(worker.store().leases().beat(node)).isTrue();
-            assertThat(worker.store().leases().take("lane/0", 0, node)).isPresent();
-            assertThat(worker.store().outbox().waiting(0)).isZero();
-            worker.store().leases().remove(node);
+            long node = Storage.of(worker.store()).leases().join("worker", Duration.ofSeconds(10), Set.of());
+            assertThat(Storage.of(worker.store()).leases().beat(node)).isTrue();
+            assertThat(Storage.of(worker.store()).leases().take("lane/0", 0, node))
+                    .isPresent();
+            assertThat(Storage.of(worker.store()).outbox().waiting(0)).isZero();
+            Storage.of(worker.store()).leases().remove(node);
         }
     }
 

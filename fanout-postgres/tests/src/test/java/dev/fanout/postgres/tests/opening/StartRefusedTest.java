@@ -8,6 +8,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.StreamSpec;
 import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.MigrationMode;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Shop;
@@ -67,7 +68,7 @@ class StartRefusedTest {
         try (PostgresStore store = ownPool
                 ? PostgresStore.connect(database.jdbcUrl(), "nobody_there", "secret")
                 : PostgresStore.of(stranger)) {
-            assertThatThrownBy(() -> store.open(Shop.declaration(Shop.ASSETS)))
+            assertThatThrownBy(() -> Storage.of(store).lifecycle().open(Shop.declaration(Shop.ASSETS)))
                     .isInstanceOf(StartRefusedException.class)
                     .hasMessageContaining("nobody_there");
         }
@@ -76,7 +77,7 @@ class StartRefusedTest {
     @Test
     void a_url_of_something_else_is_told_with_its_reason() {
         try (PostgresStore store = PostgresStore.connect("jdbc:postgres://localhost/shop", "a", "b")) {
-            assertThatThrownBy(() -> store.open(Shop.declaration(Shop.ASSETS)))
+            assertThatThrownBy(() -> Storage.of(store).lifecycle().open(Shop.declaration(Shop.ASSETS)))
                     .hasMessageContaining("No suitable driver");
         }
     }
@@ -127,7 +128,7 @@ class StartRefusedTest {
                     try (PostgresStore store = PostgresStore.builder(database.dataSource())
                             .migration(MigrationMode.VALIDATE)
                             .build()) {
-                        store.open(Shop.declaration(Shop.ASSETS));
+                        Storage.of(store).lifecycle().open(Shop.declaration(Shop.ASSETS));
                     }
                 })
                 .isInstanceOf(StartRefusedException.class)
@@ -251,7 +252,7 @@ class StartRefusedTest {
 
     private static void open(DataSource dataSource, Declaration declaration) {
         try (PostgresStore store = PostgresStore.of(dataSource)) {
-            store.open(declaration);
+            Storage.of(store).lifecycle().open(declaration);
         }
     }
 }

@@ -8,6 +8,7 @@ import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
 import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.internal.schema.KnownMigrations;
 import dev.fanout.postgres.tests.kit.Shop;
@@ -111,7 +112,7 @@ class StartTogetherTest {
                             .schema(schema)
                             .build()) {
                         start.await();
-                        return store.open(declaration);
+                        return Storage.of(store).lifecycle().open(declaration);
                     }
                 });
             }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.StartRefusedException;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.MigrationMode;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Shop;
@@ -141,8 +142,8 @@ class UpgradeScriptTest {
                 .schema("v7")
                 .migration(mode)
                 .build()) {
-            store.open(Shop.declaration(Shop.ASSETS));
-            store.checkMayRun();
+            Storage.of(store).lifecycle().open(Shop.declaration(Shop.ASSETS));
+            Storage.of(store).lifecycle().checkMayRun();
         }
     }
 }

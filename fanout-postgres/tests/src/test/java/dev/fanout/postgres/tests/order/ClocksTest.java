@@ -3,6 +3,7 @@ package dev.fanout.postgres.tests.order;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Fanout;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Books;
 import dev.fanout.postgres.tests.kit.Diary;
@@ -40,7 +41,7 @@ class ClocksTest {
     }
 
     private static Fanout<Connection> engine(HikariDataSource pool, Diary diary, Duration skew) {
-        return Fanout.builder(new SkewedStore(PostgresStore.of(pool), skew)).settings(Engines.BRISK).stream(
+        return Fanout.builder(new SkewedStore(Storage.of(PostgresStore.of(pool)), skew)).settings(Engines.BRISK).stream(
                         Engines.STREAM, stream -> stream.entities("asset"))
                 .child(
                         Engines.CHILD,

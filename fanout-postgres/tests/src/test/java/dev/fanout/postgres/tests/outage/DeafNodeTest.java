@@ -8,6 +8,7 @@ import dev.fanout.Fanout;
 import dev.fanout.LagLimits;
 import dev.fanout.Settings;
 import dev.fanout.Status;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Diary;
 import dev.fanout.postgres.tests.kit.Engines;
@@ -137,7 +138,7 @@ class DeafNodeTest {
 
     private Fanout<Connection> node(Settings settings) {
         PostgresStore store = PostgresStore.builder(pool).direct(deafened()).build();
-        return Engines.on(store, 1)
+        return Engines.on(Storage.of(store), 1)
                 .settings(settings)
                 .lagLimits(LagLimits.defaults().late(Duration.ofSeconds(1)))
                 .child(

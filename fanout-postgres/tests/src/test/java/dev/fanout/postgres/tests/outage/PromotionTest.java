@@ -8,9 +8,9 @@ import dev.fanout.Children.Child;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutListener;
 import dev.fanout.Status.Problem;
-import dev.fanout.internal.store.Promotions;
 import dev.fanout.internal.store.Promotions.Evidence;
 import dev.fanout.internal.store.Promotions.Witness;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.internal.jdbc.ChannelNames;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
@@ -215,7 +215,7 @@ class PromotionTest {
     void the_mark_stays_until_every_node_that_can_run_the_child_has_reported() {
         long silent;
         try (PostgresStore store = PostgresStore.of(old.dataSource())) {
-            silent = store.leases().join("silent", Duration.ofHours(1), Set.of("mail"));
+            silent = Storage.of(store).leases().join("silent", Duration.ofHours(1), Set.of("mail"));
         }
         stopReplication();
         promote();
@@ -232,7 +232,8 @@ class PromotionTest {
     private void report(Witness witness, long tokens) {
         int attachment = (int) promoted.number("select no from fanout.attachment");
         try (PostgresStore store = PostgresStore.of(promoted.dataSource())) {
-            store.extension(Promotions.class)
+            Storage.of(store)
+                    .promotions()
                     .orElseThrow()
                     .report(witness, new Evidence(attachment, tokens, List.of(), List.of()));
         }

@@ -14,6 +14,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
 import dev.fanout.postgres.internal.jdbc.Statements;
@@ -151,7 +152,7 @@ class StandbyTest {
     void no_cursor_is_deleted_or_put_at_the_tail_on_a_standby_and_the_sweep_follows_its_promotion() {
         String cursors = "select c::text from fanout.cursor c order by 1";
         PostgresStore store = PostgresStore.of(application());
-        try (Fanout<Connection> fanout = Engines.on(store, 1)
+        try (Fanout<Connection> fanout = Engines.on(Storage.of(store), 1)
                 .listener(ears)
                 .child("gone", child -> child.of(Engines.STREAM).projection(diary))
                 .build()) {
@@ -166,7 +167,7 @@ class StandbyTest {
 
             address.moveTo(copy.jdbcUrl());
             fanout.start();
-            assertDeferred(() -> store.attachments().sweep(100));
+            assertDeferred(() -> Storage.of(store).attachments().sweep(100));
             assertDeferred(() -> fanout.children().attach("gone"));
             assertThat(copy.column(cursors)).isEqualTo(orphans);
 

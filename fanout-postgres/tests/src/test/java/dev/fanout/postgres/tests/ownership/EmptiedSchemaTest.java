@@ -19,6 +19,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
 import dev.fanout.Subscriber;
 import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.postgres.tests.kit.Warnings;
@@ -257,7 +258,7 @@ class EmptiedSchemaTest {
                 return method.invoke(tx, arguments);
             };
 
-            Optional<Layout> layout = store.appends().layout((Connection) Proxy.newProxyInstance(
+            Optional<Layout> layout = Storage.of(store).appends().layout((Connection) Proxy.newProxyInstance(
                     getClass().getClassLoader(), new Class<?>[] {Connection.class}, recoverHalfway));
 
             assertThat(layout.orElseThrow().stream(Engines.STREAM)).isPresent();
@@ -359,7 +360,7 @@ class EmptiedSchemaTest {
         PostgresStore store = PostgresStore.of(database.pool(2));
         try (Fanout<Connection> fanout = Fanout.builder(store).build()) {
             database.execute("truncate fanout.attachment cascade");
-            store.attachments().sweep(100);
+            Storage.of(store).attachments().sweep(100);
 
             assertLost(fanout, "attachment");
         }
@@ -372,7 +373,7 @@ class EmptiedSchemaTest {
         try (Fanout<Connection> fanout = Fanout.builder(store).build()) {
             for (String emptied : List.of("stream", "cursor")) {
                 database.execute("truncate fanout." + emptied + " cascade");
-                store.attachments().sweep(100);
+                Storage.of(store).attachments().sweep(100);
 
                 assertThat(database.number("select count(*) from fanout.log")).isOne();
                 assertLost(fanout, "stream");
@@ -391,7 +392,7 @@ class EmptiedSchemaTest {
 
             assertThat(fanout.status().problems())
                     .noneMatch(problem -> problem.kind().equals("tables_emptied"));
-            assertThat(store.attachments().sweep(100).records()).isOne();
+            assertThat(Storage.of(store).attachments().sweep(100).records()).isOne();
         }
     }
 

@@ -25,6 +25,7 @@ import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases.Held;
 import dev.fanout.internal.store.Outbox;
 import dev.fanout.internal.store.Outbox.Publication;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Shop;
@@ -76,8 +77,8 @@ class FenceTest {
                 List.of(StoreRecords.child("search", "assets", "TRANSACTIONAL", true, "00000000000000aa")),
                 Shop.CODEC,
                 Settings.defaults());
-        layout = fenced.open(declaration);
-        unfenced.open(declaration);
+        layout = Storage.of(fenced).lifecycle().open(declaration);
+        Storage.of(unfenced).lifecycle().open(declaration);
         append();
         lane = take("lane/0");
         child = take("child/search/0");
@@ -105,12 +106,12 @@ class FenceTest {
 
     @Test
     void a_stale_cursor_moves_nothing_and_without_the_fence_it_would() {
-        assertThatThrownBy(() -> fenced.cursors().advance(step())).isInstanceOf(FencedException.class);
+        assertThatThrownBy(() -> Storage.of(fenced).cursors().advance(step())).isInstanceOf(FencedException.class);
         assertThat(database.number("select count(*) from fanout.cursor where position > 0"))
                 .isZero();
         assertThat(database.number("select count(*) from fanout.gate")).isZero();
 
-        unfenced.cursors().advance(step());
+        Storage.of(unfenced).cursors().advance(step());
         assertThat(database.number("select max(position) from fanout.cursor")).isOne();
     }
 
@@ -126,22 +127,23 @@ class FenceTest {
     @Test
     void a_stale_relay_leaves_no_frontier_and_without_the_fence_it_would() {
         Frontier known = new Frontier(7, List.of());
-        assertThatThrownBy(() -> fenced.outbox().keep(lane, 0, known, Map.of())).isInstanceOf(FencedException.class);
-        assertThat(fenced.outbox().frontier(0)).isEqualTo(Frontier.START);
+        assertThatThrownBy(() -> Storage.of(fenced).outbox().keep(lane, 0, known, Map.of()))
+                .isInstanceOf(FencedException.class);
+        assertThat(Storage.of(fenced).outbox().frontier(0)).isEqualTo(Frontier.START);
 
-        unfenced.outbox().keep(lane, 0, known, Map.of());
-        assertThat(fenced.outbox().frontier(0)).isEqualTo(known);
+        Storage.of(unfenced).outbox().keep(lane, 0, known, Map.of());
+        assertThat(Storage.of(fenced).outbox().frontier(0)).isEqualTo(known);
     }
 
     @Test
     void a_stale_cursor_parks_nothing_and_without_the_fence_it_would() {
         publish(unfenced);
         Checkpoint parking = step(Cursor.START, parked(), List.of());
-        assertThatThrownBy(() -> fenced.cursors().advance(parking)).isInstanceOf(FencedException.class);
+        assertThatThrownBy(() -> Storage.of(fenced).cursors().advance(parking)).isInstanceOf(FencedException.class);
         assertThat(database.number("select count(*) from fanout.parked_entity")).isZero();
         assertThat(database.number("select count(*) from fanout.parked_event")).isZero();
 
-        unfenced.cursors().advance(parking);
+        Storage.of(unfenced).cursors().advance(parking);
         assertThat(database.number("select count(*) from fanout.parked_event")).isOne();
     }
 
@@ -149,14 +151,14 @@ class FenceTest {
     void a_stale_owner_carries_out_no_requeue_and_no_discard_and_without_the_fence_it_would() {
         publish(unfenced);
         Checkpoint parking = step(Cursor.START, parked(), List.of());
-        unfenced.cursors().advance(parking);
+        Storage.of(unfenced).cursors().advance(parking);
         Parking freed = new Parking(List.of(), List.of(), List.of(new Freed(entity(), 1, true)));
         Checkpoint replayed = step(parking.to(), freed, List.of());
-        assertThatThrownBy(() -> fenced.cursors().advance(replayed)).isInstanceOf(FencedException.class);
+        assertThatThrownBy(() -> Storage.of(fenced).cursors().advance(replayed)).isInstanceOf(FencedException.class);
         assertThat(database.number("select count(*) from fanout.parked_event")).isOne();
         assertThat(database.number("select count(*) from fanout.parked_entity")).isOne();
 
-        unfenced.cursors().advance(replayed);
+        Storage.of(unfenced).cursors().advance(replayed);
         assertThat(database.number("select count(*) from fanout.parked_entity")).isZero();
     }
 
@@ -166,10 +168,10 @@ class FenceTest {
         int stream = layout.stream("assets").orElseThrow().no();
         List<Forward> forward = List.of(new Forward(0, entity(), 1, new Route(0, stream, 0, null)));
         Checkpoint passing = step(Cursor.START, Parking.NONE, forward);
-        assertThatThrownBy(() -> fenced.cursors().advance(passing)).isInstanceOf(FencedException.class);
+        assertThatThrownBy(() -> Storage.of(fenced).cursors().advance(passing)).isInstanceOf(FencedException.class);
         assertThat(database.number("select count(*) from fanout.outbox")).isZero();
 
-        unfenced.cursors().advance(passing);
+        Storage.of(unfenced).cursors().advance(passing);
         assertThat(database.number("select count(*) from fanout.outbox")).isOne();
     }
 
@@ -177,11 +179,11 @@ class FenceTest {
     void a_stale_cursor_counts_no_loss_and_marks_nothing_and_without_the_fence_it_would() {
         Cursor skipped = Cursor.START.next(1, new Counts(0, 0, 0, 0, 0, 0, 1));
         Checkpoint losing = step(Cursor.START, skipped, Parking.NONE, List.of());
-        assertThatThrownBy(() -> fenced.cursors().advance(losing)).isInstanceOf(FencedException.class);
+        assertThatThrownBy(() -> Storage.of(fenced).cursors().advance(losing)).isInstanceOf(FencedException.class);
         assertThat(database.number("select count(*) from fanout.attachment where needs_rebuild"))
                 .isZero();
 
-        unfenced.cursors().advance(losing);
+        Storage.of(unfenced).cursors().advance(losing);
         assertThat(database.number("select count(*) from fanout.attachment where needs_rebuild"))
                 .isOne();
     }
@@ -195,12 +197,12 @@ class FenceTest {
         StreamPartition assets =
                 new StreamPartition(layout.stream("assets").orElseThrow().no(), 0);
         database.execute("update fanout.attachment set drop_behind = true");
-        Instant tomorrow = fenced.retention().now().plus(Duration.ofDays(1));
-        assertThatThrownBy(() -> fenced.retention().remove(janitor, assets, 0, tomorrow, 10))
+        Instant tomorrow = Storage.of(fenced).retention().now().plus(Duration.ofDays(1));
+        assertThatThrownBy(() -> Storage.of(fenced).retention().remove(janitor, assets, 0, tomorrow, 10))
                 .isInstanceOf(FencedException.class);
         assertThat(database.number("select count(*) from fanout.log")).isEqualTo(2);
 
-        unfenced.retention().remove(janitor, assets, 0, tomorrow, 10);
+        Storage.of(unfenced).retention().remove(janitor, assets, 0, tomorrow, 10);
         assertThat(database.number("select count(*) from fanout.log")).isOne();
     }
 
@@ -209,13 +211,19 @@ class FenceTest {
     void an_owner_from_before_a_move_to_the_tail_moves_nothing_back() {
         publish(unfenced);
         Lease owner = take("child/search/0");
-        fenced.attachments().detach("search");
-        fenced.attachments().attach(StoreRecords.child("search", "assets", "TRANSACTIONAL", false, "00000000000000ab"));
+        Storage.of(fenced).attachments().detach("search");
+        Storage.of(fenced)
+                .attachments()
+                .attach(StoreRecords.child("search", "assets", "TRANSACTIONAL", false, "00000000000000ab"));
         child = owner;
-        assertThatThrownBy(() -> fenced.cursors().advance(step())).isInstanceOf(FencedException.class);
-        Layout.Attachment moved =
-                fenced.leases().survey().layout().attachment("search").orElseThrow();
-        assertThat(fenced.cursors().cursor(moved, 0).position()).isOne();
+        assertThatThrownBy(() -> Storage.of(fenced).cursors().advance(step())).isInstanceOf(FencedException.class);
+        Layout.Attachment moved = Storage.of(fenced)
+                .leases()
+                .survey()
+                .layout()
+                .attachment("search")
+                .orElseThrow();
+        assertThat(Storage.of(fenced).cursors().cursor(moved, 0).position()).isOne();
         assertThat(database.number("select count(*) from fanout.cursor where attachment = " + moved.no()))
                 .isOne();
     }
@@ -250,12 +258,13 @@ class FenceTest {
     }
 
     private Publication publish(PostgresStore store) {
-        return store.outbox()
+        return Storage.of(store)
+                .outbox()
                 .publish(new Outbox.Request(lane, 0, Frontier.START, true, true, 10, 1 << 20, true, Map.of(), false));
     }
 
     private boolean deliver(PostgresStore store) throws Exception {
-        return store.cursors().advance("search", tx -> {
+        return Storage.of(store).cursors().advance("search", tx -> {
             try (Statement statement = tx.createStatement()) {
                 statement.execute("insert into told values ('x')");
             }
@@ -279,21 +288,23 @@ class FenceTest {
 
     /** Takes a resource for a new node, whoever had it. */
     private Lease take(String resource) {
-        long node = fenced.leases().join("node", Duration.ofSeconds(10), Set.of("search"));
-        long seen = fenced.leases().survey().leases().stream()
+        long node = Storage.of(fenced).leases().join("node", Duration.ofSeconds(10), Set.of("search"));
+        long seen = Storage.of(fenced).leases().survey().leases().stream()
                 .filter(held -> held.resource().equals(resource))
                 .mapToLong(Held::token)
                 .findFirst()
                 .orElse(0);
-        return fenced.leases().take(resource, seen, node).orElseThrow();
+        return Storage.of(fenced).leases().take(resource, seen, node).orElseThrow();
     }
 
     private void append() throws Exception {
         int stream = layout.stream("assets").orElseThrow().no();
         NewEvent event = new NewEvent(
                 UUID.randomUUID(), "asset.renamed", "{}", Map.of(), false, List.of(new Route(0, stream, 0, null)));
-        fenced.appends()
-                .inTransaction(tx -> fenced.appends()
+        Storage.of(fenced)
+                .appends()
+                .inTransaction(tx -> Storage.of(fenced)
+                        .appends()
                         .append(
                                 tx,
                                 List.of(new EntityAppend(

@@ -10,10 +10,10 @@ import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.Inventory;
 import dev.fanout.Status.Problem;
-import dev.fanout.internal.store.ErasureEvidence;
-import dev.fanout.internal.store.Promotions;
+import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.Promotions.Evidence;
 import dev.fanout.internal.store.Promotions.Witness;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
 import dev.fanout.postgres.internal.jdbc.Statements;
@@ -62,7 +62,7 @@ class PlannedMoveTest {
     @BeforeEach
     void open() {
         store = PostgresStore.of(database.dataSource());
-        fanout = Engines.on(store, 1)
+        fanout = Engines.on(Storage.of(store), 1)
                 .child("mail", child -> child.of(Engines.STREAM).projection(mail))
                 .child("search", child -> child.of(Engines.STREAM).selfGated(new Diary()))
                 .build();
@@ -161,7 +161,8 @@ class PlannedMoveTest {
                 case "drill" -> endDrillWithDifference();
                 case "overrun" -> database.execute("update fanout.cursor set position = 5, anchor = 5");
                 case "disprove" ->
-                    store.extension(Promotions.class)
+                    Storage.of(store)
+                            .promotions()
                             .orElseThrow()
                             .report(
                                     new Witness(99, 0, Set.of(), Set.of()),
@@ -186,7 +187,8 @@ class PlannedMoveTest {
 
     private void moveAndDetect() {
         move();
-        assertThat(store.attachments().restored("another cluster", false)).isTrue();
+        assertThat(Storage.of(store).attachments().restored("another cluster", false))
+                .isTrue();
     }
 
     private List<String> marked() {
@@ -206,10 +208,10 @@ class PlannedMoveTest {
         assertThat(fanout.children().verify("mail", new EmptyInventory(), "").needsRebuild())
                 .isEqualTo(expected);
         List<Long> entities = List.of(database.number("select no from fanout.entity"));
-        assertThat(store.leases().survey().layout().attachments())
+        assertThat(Storage.of(store).leases().survey().layout().attachments())
                 .flatMap(child ->
-                        ErasureEvidence.of(store).ofChild(child, entities).values())
-                .extracting(ErasureEvidence.OfChild::unrecorded)
+                        Storage.of(store).erasures().ofChild(child, entities).values())
+                .extracting(Erasures.OfChild::unrecorded)
                 .containsExactly(expected, expected);
     }
 

@@ -17,6 +17,7 @@ import dev.fanout.Settings;
 import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Retention;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Books;
@@ -273,17 +274,27 @@ class FanOutTest {
     /** As a node's janitor does. */
     private void removeRecords(int records) {
         try (PostgresStore store = PostgresStore.of(pool)) {
-            store.open(new Declaration(List.of(), List.of(), Shop.CODEC, Settings.defaults()));
-            Lease lease = store.leases()
-                    .take("retention-of-the-test", 0, store.leases().join("janitor", Duration.ofSeconds(10), Set.of()))
+            Storage.of(store).lifecycle().open(new Declaration(List.of(), List.of(), Shop.CODEC, Settings.defaults()));
+            Lease lease = Storage.of(store)
+                    .leases()
+                    .take(
+                            "retention-of-the-test",
+                            0,
+                            Storage.of(store).leases().join("janitor", Duration.ofSeconds(10), Set.of()))
                     .orElseThrow();
-            StreamPartition at =
-                    store.leases().survey().heads().keySet().iterator().next();
-            Instant now = store.retention().now();
-            Retention.Batch removed = store.retention().remove(lease, at, 0, now.plusSeconds(3_600), records);
+            StreamPartition at = Storage.of(store)
+                    .leases()
+                    .survey()
+                    .heads()
+                    .keySet()
+                    .iterator()
+                    .next();
+            Instant now = Storage.of(store).retention().now();
+            Retention.Batch removed =
+                    Storage.of(store).retention().remove(lease, at, 0, now.plusSeconds(3_600), records);
             assertThat(removed).isEqualTo(new Retention.Batch(records, records));
             // the next look takes along what is known of these, and removes no more
-            store.retention().remove(lease, at, removed.next(), now.minusSeconds(3_600), records);
+            Storage.of(store).retention().remove(lease, at, removed.next(), now.minusSeconds(3_600), records);
         }
     }
 

@@ -13,6 +13,7 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Queue;
 import dev.fanout.internal.store.ItemRetries;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.EmbeddedPostgres;
 import dev.fanout.testkit.TestDatabase;
@@ -141,10 +142,9 @@ class QueueCostTest {
             List<Queue.Item> failed = queue.claim(failing, Duration.ofMinutes(1));
             queue.fail(failed, "refused");
             node.fanout.close();
-            ItemRetries retries =
-                    PostgresStore.of(node.pool).extension(ItemRetries.class).orElseThrow();
+            ItemRetries retries = Storage.of(PostgresStore.of(node.pool)).itemRetries();
             for (Queue.Item item : failed) {
-                PostgresStore.of(node.pool)
+                Storage.of(PostgresStore.of(node.pool))
                         .claims()
                         .line("jobs0", item.tenant(), item.instance())
                         .ifPresent(line -> retries.markFailing(List.of(line.no()), true));

@@ -10,6 +10,7 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.Queue.Statistics;
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -75,7 +76,7 @@ class QueueStatisticsTest {
     @Test
     void a_scan_and_probes_give_the_same_statistics() throws Exception {
         enqueue(100, 4);
-        Claims claims = PostgresStore.of(pool).claims();
+        Claims claims = Storage.of(PostgresStore.of(pool)).claims();
         for (int seed = 0; seed < 200; seed++) {
             database.execute(SHUFFLE.formatted(seed));
             int items = seed % 5 == 0 ? 4 : 1_000;

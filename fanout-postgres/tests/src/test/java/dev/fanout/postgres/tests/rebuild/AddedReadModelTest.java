@@ -24,6 +24,7 @@ import dev.fanout.Rebuild;
 import dev.fanout.Status;
 import dev.fanout.StreamSpec;
 import dev.fanout.internal.store.Gains;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.Drained;
@@ -266,7 +267,7 @@ class AddedReadModelTest {
         Fanout<Connection> fanout = deploy(stream -> stream.including("orders", "customers"), ChildSpec::fromHistory);
 
         drain(fanout);
-        Gains gains = PostgresStore.of(pool).extension(Gains.class).orElseThrow();
+        Gains gains = Storage.of(PostgresStore.of(pool)).gains();
         await().atMost(Engines.PATIENCE).until(() -> gains.of(List.of(CHILD)).isEmpty());
         assertThat(problems(fanout).contains("rebuild_incomplete")).isEqualTo(hasEvents);
         rebuild(fanout);

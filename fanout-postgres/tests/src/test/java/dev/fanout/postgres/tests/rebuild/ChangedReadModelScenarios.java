@@ -21,8 +21,7 @@ import dev.fanout.Status.Problem;
 import dev.fanout.StreamSpec;
 import dev.fanout.Upcaster;
 import dev.fanout.internal.store.Gains;
-import dev.fanout.internal.store.HistoryPolicies;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.DeclaredFilter;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.Drained;
@@ -58,14 +57,14 @@ abstract class ChangedReadModelScenarios<T> {
     /** The id of the entity whose events succeed even while the model is unreachable. */
     private volatile String spared = "";
 
-    private Store<T> store;
+    private Storage<T> store;
     private Fanout<T> node;
 
     final ChildSpec<T> plain = ChildSpec.<T>named(CHILD).of("sales").projection(new Model(0));
     final ChildSpec<T> placed = plain.fromHistory().filter(Filter.type("order.placed"));
     final ChildSpec<T> cancelled = plain.fromHistory().filter(Filter.type("order.placed", "order.cancelled"));
 
-    abstract Store<T> connect();
+    abstract Storage<T> connect();
 
     private final class Model implements Projection, Generations<Model> {
         private final List<String> own;
@@ -493,19 +492,20 @@ abstract class ChangedReadModelScenarios<T> {
         deploy(ORDERS, placed);
         append("order.cancelled:1");
         node.rebuilds().setHistoryPolicy("orders", HistoryPolicy.window(Duration.ofDays(30)));
-        Object policies = HistoryPolicies.of(store).orElseThrow().policies();
+        Object policies = store.history().policies();
         int attachment = store.attachments().all().get(0).attachment().no();
 
         deploy(ORDERS, cancelled);
 
         assertThat(reports(cancelled)).hasSize(1);
-        assertThat(HistoryPolicies.of(store).orElseThrow().policies()).isEqualTo(policies);
+        assertThat(store.history().policies()).isEqualTo(policies);
         assertThat(store.attachments().all().get(0).attachment().no()).isEqualTo(attachment);
     }
 
     FanoutBuilder<T> shop(UnaryOperator<StreamSpec> sales) {
         store = connect();
-        return Fanout.builder(store).settings(Engines.BRISK).stream("orders", stream -> stream.entities("order"))
+        return Fanout.builder(store.asStore()).settings(Engines.BRISK).stream(
+                "orders", stream -> stream.entities("order"))
                 .stream("customers", stream -> stream.entities("customer"))
                 .stream("sales", sales);
     }
@@ -558,7 +558,7 @@ abstract class ChangedReadModelScenarios<T> {
     }
 
     private List<Gains.Gain> gains(String child) {
-        return store.extension(Gains.class).orElseThrow().of(List.of(child)).getOrDefault(child, List.of());
+        return store.gains().of(List.of(child)).getOrDefault(child, List.of());
     }
 
     /** Waits until the child's gains are checked for its filter, and returns the reports of all children. */

@@ -9,7 +9,7 @@ import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.Filter;
 import dev.fanout.Outcome;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
@@ -39,8 +39,8 @@ class ChangedReadModelTest extends ChangedReadModelScenarios<Connection> {
     }
 
     @Override
-    Store<Connection> connect() {
-        return PostgresStore.of(pool);
+    Storage<Connection> connect() {
+        return Storage.of(PostgresStore.of(pool));
     }
 
     @Test
@@ -112,7 +112,7 @@ class ChangedReadModelTest extends ChangedReadModelScenarios<Connection> {
 
     private FanoutBuilder<Connection> twoChildren(List<String> names, String type, String... entityTypes) {
         FanoutBuilder<Connection> builder =
-                Fanout.builder(connect()).stream("orders", stream -> stream.entities(entityTypes));
+                Fanout.builder(connect().asStore()).stream("orders", stream -> stream.entities(entityTypes));
         names.forEach(name -> builder.child(
                 name, child -> child.of("orders").filter(Filter.type(type)).projection(event -> Outcome.applied())));
         return builder;

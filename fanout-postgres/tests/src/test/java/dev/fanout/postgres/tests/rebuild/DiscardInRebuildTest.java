@@ -16,7 +16,7 @@ import dev.fanout.Projection;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.Status;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
@@ -152,19 +152,22 @@ class DiscardInRebuildTest {
     }
 
     private Fanout<?> start(boolean postgres, Order order) {
-        return postgres ? start(PostgresStore.of(database.pool(6)), order) : start(memory.connect(), order);
+        return postgres
+                ? start(Storage.of(PostgresStore.of(database.pool(6))), order)
+                : start(Storage.of(memory.connect()), order);
     }
 
-    private <T> Fanout<T> start(Store<T> store, Order order) {
-        Fanout<T> fanout = Fanout.builder(store).settings(Engines.BRISK.leaseLength(Duration.ofSeconds(30))).stream(
-                        "assets", stream -> stream.entities("asset").partitions(1))
-                .child(CHILD, child -> {
-                    var spec = child.of("assets")
-                            .projection(generations.get(0))
-                            .concurrency(order == Order.ENTITY ? 2 : 1);
-                    return order == Order.STRICT ? spec.strictOrder() : spec;
-                })
-                .build();
+    private <T> Fanout<T> start(Storage<T> store, Order order) {
+        Fanout<T> fanout =
+                Fanout.builder(store.asStore()).settings(Engines.BRISK.leaseLength(Duration.ofSeconds(30))).stream(
+                                "assets", stream -> stream.entities("asset").partitions(1))
+                        .child(CHILD, child -> {
+                            var spec = child.of("assets")
+                                    .projection(generations.get(0))
+                                    .concurrency(order == Order.ENTITY ? 2 : 1);
+                            return order == Order.STRICT ? spec.strictOrder() : spec;
+                        })
+                        .build();
         fanout.start();
         return fanout;
     }

@@ -14,6 +14,7 @@ import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
 import dev.fanout.Status.Problem;
 import dev.fanout.TransactionalProjection;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
@@ -117,8 +118,8 @@ class FailingResetTest
     @Test
     void the_default_socket_timeout_is_an_hour_in_a_reset_and_a_minute_afterwards() throws Exception {
         PostgresStore store = connect(database.jdbcUrl());
-        fanout = Engines.on(store, 1).build();
-        store.resetProjection(tx -> {
+        fanout = Engines.on(Storage.of(store), 1).build();
+        Storage.of(store).lifecycle().resetProjection(tx -> {
             reset(tx);
             return true;
         });
@@ -180,7 +181,7 @@ class FailingResetTest
     }
 
     private void start(String url) {
-        fanout = Engines.on(connect(url), 1)
+        fanout = Engines.on(Storage.of(connect(url)), 1)
                 .child(CHILD, child -> child.of(Engines.STREAM).transactional(this))
                 .build();
         fanout.start();

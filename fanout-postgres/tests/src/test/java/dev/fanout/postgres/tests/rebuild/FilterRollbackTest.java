@@ -21,7 +21,7 @@ import dev.fanout.Queue;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.Status;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
@@ -367,7 +367,9 @@ class FilterRollbackTest {
     }
 
     private Fanout<?> start(Filter filter) {
-        Fanout<?> fanout = postgres ? build(PostgresStore.of(pool), filter) : build(memory.connect(), filter);
+        Fanout<?> fanout = postgres
+                ? build(Storage.of(PostgresStore.of(pool)), filter)
+                : build(Storage.of(memory.connect()), filter);
         running.add(fanout);
         if (kind == Kind.QUEUE) {
             fanout.queue(CHILD).declare(InstanceSpec.of("payer").filter(filter));
@@ -386,8 +388,8 @@ class FilterRollbackTest {
         return fanout;
     }
 
-    private <T> Fanout<T> build(Store<T> store, Filter filter) {
-        FanoutBuilder<T> builder = Fanout.builder(store).settings(Engines.BRISK).stream(
+    private <T> Fanout<T> build(Storage<T> store, Filter filter) {
+        FanoutBuilder<T> builder = Fanout.builder(store.asStore()).settings(Engines.BRISK).stream(
                         "orders", stream -> stream.entities("order"))
                 .child(CHILD, child -> declare(child.of("orders"), filter));
         if (kind == Kind.CHILD_STREAM) {

@@ -4,7 +4,7 @@ package dev.fanout.postgres.tests.rebuild;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -27,8 +27,8 @@ class PostgresReplayAppendsTest extends ReplayAppendsContract<Connection> {
     }
 
     @Override
-    Store<Connection> store() {
-        return PostgresStore.of(pool);
+    Storage<Connection> store() {
+        return Storage.of(PostgresStore.of(pool));
     }
 
     @AfterEach

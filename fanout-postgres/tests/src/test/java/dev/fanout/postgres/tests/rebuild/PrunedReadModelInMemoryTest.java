@@ -2,7 +2,7 @@
 package dev.fanout.postgres.tests.rebuild;
 
 import dev.fanout.internal.store.Layout;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryStore;
@@ -17,14 +17,14 @@ class PrunedReadModelInMemoryTest extends PrunedReadModelScenarios<MemoryTransac
     private MemoryStore store;
 
     @Override
-    Store<MemoryTransaction> connect() {
+    Storage<MemoryTransaction> connect() {
         store = database.connect();
-        return store;
+        return Storage.of(store);
     }
 
     @Override
     void expireLog() {
-        for (Layout.Stream stream : store.leases().survey().layout().streams()) {
+        for (Layout.Stream stream : Storage.of(store).leases().survey().layout().streams()) {
             database.ageRecords(new StreamPartition(stream.no(), 0), Long.MAX_VALUE, Duration.ofDays(8));
         }
     }

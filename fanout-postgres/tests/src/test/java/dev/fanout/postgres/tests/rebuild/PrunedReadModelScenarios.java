@@ -22,7 +22,7 @@ import dev.fanout.Settings;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
 import dev.fanout.internal.store.Gains;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.DeclaredFilter;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.Drained;
@@ -55,10 +55,10 @@ abstract class PrunedReadModelScenarios<T> {
 
     private final List<String> rows = new CopyOnWriteArrayList<>();
     private String[] sources = {"orders", "products"};
-    private Store<T> store;
+    private Storage<T> store;
     private Fanout<T> node;
 
-    abstract Store<T> connect();
+    abstract Storage<T> connect();
 
     /** Makes all records of the log older than their retention. */
     abstract void expireLog();
@@ -312,7 +312,8 @@ abstract class PrunedReadModelScenarios<T> {
     private void start(ChildSpec<T>... children) {
         stop();
         store = connect();
-        FanoutBuilder<T> builder = Fanout.builder(store).settings(settings).stream("shop", s -> s.including(sources));
+        FanoutBuilder<T> builder =
+                Fanout.builder(store.asStore()).settings(settings).stream("shop", s -> s.including(sources));
         for (String entity : List.of("order", "product", "refund")) {
             builder.stream(entity + "s", stream -> stream.entities(entity));
         }
@@ -358,7 +359,7 @@ abstract class PrunedReadModelScenarios<T> {
     }
 
     private List<Gains.Gain> gains(String child) {
-        return store.extension(Gains.class).orElseThrow().of(List.of(child)).getOrDefault(child, List.of());
+        return store.gains().of(List.of(child)).getOrDefault(child, List.of());
     }
 
     private List<Problem> reports() {

@@ -2,7 +2,7 @@
 package dev.fanout.postgres.tests.rebuild;
 
 import com.zaxxer.hikari.HikariDataSource;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -24,8 +24,8 @@ class PrunedReadModelTest extends PrunedReadModelScenarios<Connection> {
     }
 
     @Override
-    Store<Connection> connect() {
-        return PostgresStore.of(pool);
+    Storage<Connection> connect() {
+        return Storage.of(PostgresStore.of(pool));
     }
 
     @Override

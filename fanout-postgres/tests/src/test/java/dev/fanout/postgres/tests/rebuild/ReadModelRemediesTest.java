@@ -16,7 +16,7 @@ import dev.fanout.HistoryPolicy;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.StartRefusedException;
-import dev.fanout.internal.store.AcceptedLosses;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.Drained;
@@ -188,7 +188,7 @@ class ReadModelRemediesTest {
         PostgresStore store = PostgresStore.of(pool);
         try (Fanout<Connection> opened = Fanout.builder(store).build()) {
             assertThat(opened.children().list()).isNotEmpty();
-            return store.extension(AcceptedLosses.class).orElseThrow().acceptsUnrouted(stream, entityType);
+            return Storage.of(store).acceptedLosses().acceptsUnrouted(stream, entityType);
         }
     }
 

@@ -17,7 +17,7 @@ import dev.fanout.Projection;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.TransactionalProjection;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.tests.kit.Engines;
 import java.time.Duration;
 import java.util.List;
@@ -50,7 +50,7 @@ abstract class ReplayAppendsContract<T> {
     Fanout<T> fanout;
     volatile BiConsumer<Event, T> billing = (order, tx) -> results.add(fanout.append(tx, invoice(order)));
 
-    abstract Store<T> store();
+    abstract Storage<T> store();
 
     @AfterEach
     void close() {
@@ -238,7 +238,7 @@ abstract class ReplayAppendsContract<T> {
             payouts.add(invoice.entity().id());
             return Outcome.applied();
         };
-        return Fanout.builder(store()).settings(Engines.BRISK.leaseLength(Duration.ofSeconds(20))).stream(
+        return Fanout.builder(store().asStore()).settings(Engines.BRISK.leaseLength(Duration.ofSeconds(20))).stream(
                         "orders", s -> s.entities("order"))
                 .stream("invoices", s -> s.entities("invoice"))
                 .child("payout", c -> c.of("invoices").projection(payout));

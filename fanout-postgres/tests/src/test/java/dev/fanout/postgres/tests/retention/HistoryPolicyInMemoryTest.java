@@ -3,6 +3,7 @@ package dev.fanout.postgres.tests.retention;
 
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryStore;
@@ -25,8 +26,9 @@ class HistoryPolicyInMemoryTest extends HistoryPolicyScenarios<MemoryTransaction
 
     @Override
     void expire(String stream) {
-        int number =
-                store.leases().survey().layout().stream(stream).orElseThrow().no();
+        int number = Storage.of(store).leases().survey().layout().stream(stream)
+                .orElseThrow()
+                .no();
         database.ageRecords(new StreamPartition(number, 0), Long.MAX_VALUE, Duration.ofDays(30));
     }
 }

@@ -18,6 +18,7 @@ import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases.Survey;
 import dev.fanout.internal.store.Retention;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Diary;
@@ -102,7 +103,7 @@ class RemovalTest {
             Lease lease = steal(janitors);
             long removed = 0;
             while (!load.stream().allMatch(Future::isDone)) {
-                removed += removeAll(janitors.retention(), lease, at(janitors), 50);
+                removed += removeAll(Storage.of(janitors).retention(), lease, at(janitors), 50);
             }
             over.set(true);
             for (Future<?> each : load) {
@@ -167,7 +168,8 @@ class RemovalTest {
             }
             Lease lease = steal(janitors);
             StreamPartition at = at(janitors);
-            Future<Long> removal = threads.submit(() -> removeAll(janitors.retention(), lease, at, 1_000));
+            Future<Long> removal =
+                    threads.submit(() -> removeAll(Storage.of(janitors).retention(), lease, at, 1_000));
             await().atMost(Engines.PATIENCE)
                     .until(() -> database.number("select count(*) from pg_stat_activity"
                                     + " where application_name = 'janitor' and wait_event_type = 'Lock'")
@@ -215,7 +217,7 @@ class RemovalTest {
                         CompletableFuture.runAsync(() -> admin.children().attach(QUEUE), Engines.ASIDE);
                 await().atMost(Engines.PATIENCE).until(() -> database.number(WAITING) == 1);
                 Future<Long> removal = CompletableFuture.supplyAsync(
-                        () -> removeInTwoSteps(janitors.retention(), lease, at), Engines.ASIDE);
+                        () -> removeInTwoSteps(Storage.of(janitors).retention(), lease, at), Engines.ASIDE);
                 await().atMost(Engines.PATIENCE).until(() -> removal.isDone() || database.number(WAITING) == 2);
                 hold.execute("select pg_advisory_unlock(1)");
                 attach.get();
@@ -281,7 +283,7 @@ class RemovalTest {
                 fanout.start();
                 fanout.children().attach(Engines.CHILD);
                 reached.await();
-                removeAll(janitors.retention(), steal(janitors), at(janitors), 100);
+                removeAll(Storage.of(janitors).retention(), steal(janitors), at(janitors), 100);
                 release.countDown();
                 await().atMost(Engines.PATIENCE).until(() -> fanout.status().isDrained());
 
@@ -315,13 +317,13 @@ class RemovalTest {
 
     /** A resource of its own, so that the engine's own janitor is not in the way. */
     private static Lease steal(PostgresStore store) {
-        store.open(new Declaration(List.of(), List.of(), Shop.CODEC, Settings.defaults()));
-        long node = store.leases().join("janitor", Duration.ofSeconds(10), Set.of());
-        return store.leases().take("retention-of-the-test", 0, node).orElseThrow();
+        Storage.of(store).lifecycle().open(new Declaration(List.of(), List.of(), Shop.CODEC, Settings.defaults()));
+        long node = Storage.of(store).leases().join("janitor", Duration.ofSeconds(10), Set.of());
+        return Storage.of(store).leases().take("retention-of-the-test", 0, node).orElseThrow();
     }
 
     private static StreamPartition at(PostgresStore store) {
-        Survey survey = store.leases().survey();
+        Survey survey = Storage.of(store).leases().survey();
         return survey.heads().keySet().iterator().next();
     }
 }

@@ -2,7 +2,7 @@
 package dev.fanout.postgres.tests.retention;
 
 import dev.fanout.internal.store.Layout;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -15,8 +15,8 @@ class UnreadRecordsInMemoryTest extends UnreadRecordsScenarios<MemoryTransaction
     private final MemoryDatabase database = MemoryDatabase.create();
 
     @Override
-    Store<MemoryTransaction> connect() {
-        return database.connect();
+    Storage<MemoryTransaction> connect() {
+        return Storage.of(database.connect());
     }
 
     @Override

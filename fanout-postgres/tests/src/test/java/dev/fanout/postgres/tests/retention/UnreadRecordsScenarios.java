@@ -19,7 +19,7 @@ import dev.fanout.Settings;
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.store.Layout;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,9 +46,9 @@ abstract class UnreadRecordsScenarios<T> {
 
     private final Recorder mail = new Recorder();
     private final List<Fanout<T>> engines = new ArrayList<>();
-    private Store<T> store;
+    private Storage<T> store;
 
-    abstract Store<T> connect();
+    abstract Storage<T> connect();
 
     /** Makes all records {@link #EIGHT_DAYS} older. */
     abstract void age(Layout layout);
@@ -322,8 +322,8 @@ abstract class UnreadRecordsScenarios<T> {
 
     private FanoutBuilder<T> shop() {
         store = connect();
-        return Fanout.builder(store).settings(SETTINGS).stream("orders", stream -> stream.entities("order")).stream(
-                "markers", stream -> stream.entities("marker"));
+        return Fanout.builder(store.asStore()).settings(SETTINGS).stream("orders", stream -> stream.entities("order"))
+                .stream("markers", stream -> stream.entities("marker"));
     }
 
     private FanoutBuilder<T> withMail(UnaryOperator<ChildSpec<T>> options) {

@@ -3,7 +3,7 @@ package dev.fanout.postgres.tests.retention;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.internal.store.Layout;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -35,8 +35,8 @@ class UnreadRecordsTest extends UnreadRecordsScenarios<Connection> {
     }
 
     @Override
-    Store<Connection> connect() {
-        return PostgresStore.of(pool);
+    Storage<Connection> connect() {
+        return Storage.of(PostgresStore.of(pool));
     }
 
     @Override

@@ -13,6 +13,7 @@ import dev.fanout.Rebuilds.Option;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.Retention;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.postgres.rollup.Contribution;
 import dev.fanout.postgres.rollup.Rollup;
@@ -111,7 +112,7 @@ class JitServerTest {
             try (HikariDataSource pool = database.pool(1);
                     Shop shop = Shop.on(pool);
                     Fanout<Connection> fanout = Engines.on(pool, 4).build()) {
-                shop.store().leases().survey();
+                Storage.of(shop.store()).leases().survey();
                 fanout.status();
                 database.execute("update fanout.attachment set drop_behind = true");
                 assertThat(removeOldRecords(shop)).isEqualTo(statistics.isFilled() ? Statistics.RECORDS - 1 : 0);
@@ -203,10 +204,10 @@ class JitServerTest {
     }
 
     private static long removeOldRecords(Shop shop) {
-        Leases leases = shop.store().leases();
+        Leases leases = Storage.of(shop.store()).leases();
         Lease lease = leases.take("lane/0", 0, leases.join("node", Duration.ofMinutes(1), Set.of()))
                 .orElseThrow();
-        Retention retention = shop.store().retention();
+        Retention retention = Storage.of(shop.store()).retention();
         Instant now = retention.now();
         long removed = 0;
         Retention.Batch batch = new Retention.Batch(0, 0);

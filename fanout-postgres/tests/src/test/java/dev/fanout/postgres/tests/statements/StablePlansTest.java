@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Append;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.rollup.Contribution;
 import dev.fanout.postgres.rollup.Rollup;
 import dev.fanout.postgres.tests.kit.Engines;
@@ -80,7 +81,7 @@ class StablePlansTest {
     void a_statement_without_settings_of_its_own_runs_with_jit_off() {
         try (Shop shop = Shop.on(database.dataSource())) {
             database.execute("alter table fanout.node add column jit text default current_setting('jit')");
-            shop.store().leases().join("node", Duration.ofSeconds(10), Set.of());
+            Storage.of(shop.store()).leases().join("node", Duration.ofSeconds(10), Set.of());
 
             assertThat(database.text("show jit")).isEqualTo("on");
             assertThat(database.text("select jit from fanout.node")).isEqualTo("off");

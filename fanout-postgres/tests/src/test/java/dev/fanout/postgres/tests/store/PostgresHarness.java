@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.store;
 
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.TestDatabase;
 import dev.fanout.testkit.contract.Harness;
@@ -78,13 +78,13 @@ final class PostgresHarness implements Harness<Connection>, DocumentChangeRows {
     }
 
     @Override
-    public Store<Connection> connect() {
+    public Storage<Connection> connect() {
         if (pools.nodes().size() == stores.size()) {
             pools.nodes().add(database.pool(2));
         }
         PostgresStore store = PostgresStore.of(pools.nodes().get(stores.size()));
         stores.add(store);
-        return store;
+        return Storage.of(store);
     }
 
     @Override

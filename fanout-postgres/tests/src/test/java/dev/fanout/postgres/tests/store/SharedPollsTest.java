@@ -6,7 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Append;
 import dev.fanout.Fanout;
 import dev.fanout.Settings;
-import dev.fanout.internal.store.SharedPolls;
+import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -29,7 +30,7 @@ class SharedPollsTest {
     private final TestDatabase database;
     private final PostgresStore store;
     private final Fanout<Connection> fanout;
-    private final SharedPolls polls;
+    private final Leases polls;
 
     SharedPollsTest(TestDatabase database) {
         this.database = database;
@@ -37,7 +38,7 @@ class SharedPollsTest {
         this.fanout = Fanout.builder(store).stream("assets", s -> s.entities("asset"))
                 .settings(Settings.defaults().pollInterval(Duration.ofHours(1)))
                 .build();
-        this.polls = store.extension(SharedPolls.class).orElseThrow();
+        this.polls = Storage.of(store).leases();
     }
 
     @AfterEach
@@ -50,11 +51,11 @@ class SharedPollsTest {
     void the_timer_poll_is_postponed_only_if_no_timer_is_due_within_a_poll_interval(int minutes, boolean postponed)
             throws SQLException {
         schedule(Duration.ofMinutes(minutes));
-        polls.share(SharedPolls.TIMERS);
+        polls.share(Leases.TIMERS);
 
-        store.leases().survey();
+        Storage.of(store).leases().survey();
 
-        assertThat(polls.share(SharedPolls.TIMERS).compareTo(Duration.ZERO) > 0).isEqualTo(postponed);
+        assertThat(polls.share(Leases.TIMERS).compareTo(Duration.ZERO) > 0).isEqualTo(postponed);
     }
 
     @Test
@@ -64,10 +65,10 @@ class SharedPollsTest {
                 Statement statement = tx.createStatement()) {
             tx.setAutoCommit(false);
             statement.execute("lock table fanout.timer");
-            polls.share(SharedPolls.TIMERS);
+            polls.share(Leases.TIMERS);
 
-            assertThat(store.leases().survey().layout().streams()).hasSize(1);
-            assertThat(polls.share(SharedPolls.TIMERS)).isZero();
+            assertThat(Storage.of(store).leases().survey().layout().streams()).hasSize(1);
+            assertThat(polls.share(Leases.TIMERS)).isZero();
         }
     }
 

@@ -16,7 +16,7 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Subscriber;
 import dev.fanout.TransactionalProjection;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.Drained;
 import java.time.Duration;
@@ -43,7 +43,7 @@ abstract class CancelTenantContract<T> {
 
     Fanout<T> fanout;
 
-    abstract Store<T> store();
+    abstract Storage<T> store();
 
     @AfterEach
     void close() {
@@ -171,7 +171,7 @@ abstract class CancelTenantContract<T> {
     }
 
     void build(UnaryOperator<ChildSpec<T>> kind) {
-        fanout = Fanout.builder(store()).settings(Engines.BRISK.leaseLength(Duration.ofSeconds(20))).stream(
+        fanout = Fanout.builder(store().asStore()).settings(Engines.BRISK.leaseLength(Duration.ofSeconds(20))).stream(
                         "orders", s -> s.entities("order"))
                 .child("child", c -> kind.apply(c.of("orders")))
                 .build();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.tests.timers;
 
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import org.junit.jupiter.api.Tag;
@@ -12,7 +12,7 @@ class MemoryCancelTenantTest extends CancelTenantContract<MemoryTransaction> {
     private final MemoryDatabase database = MemoryDatabase.create();
 
     @Override
-    Store<MemoryTransaction> store() {
-        return database.connect();
+    Storage<MemoryTransaction> store() {
+        return Storage.of(database.connect());
     }
 }

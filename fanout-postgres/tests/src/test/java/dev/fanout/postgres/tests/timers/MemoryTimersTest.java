@@ -2,16 +2,12 @@
 package dev.fanout.postgres.tests.timers;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.Fanout;
 import dev.fanout.Status;
-import dev.fanout.internal.store.Appends;
-import dev.fanout.internal.store.Cursors;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.AppendRecorder;
 import dev.fanout.testkit.TestTime;
-import dev.fanout.testkit.internal.ForwardingStore;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
@@ -31,8 +27,8 @@ class MemoryTimersTest extends TimersContract<MemoryTransaction> {
     private final MemoryDatabase database = MemoryDatabase.create(clock);
 
     @Override
-    Store<MemoryTransaction> store() {
-        return database.connect(time.another());
+    Storage<MemoryTransaction> store() {
+        return Storage.of(database.connect(time.another()));
     }
 
     @Override
@@ -65,36 +61,6 @@ class MemoryTimersTest extends TimersContract<MemoryTransaction> {
         TestTime.advance(Duration.ofHours(1), fanout);
 
         assertThat(types(fanout, ORDER)).containsExactly("expired");
-    }
-
-    @Test
-    void a_decorator_with_another_handle_type_fires_timers_and_refuses_to_schedule() throws Exception {
-        schedule(built(orders()), "expire", Duration.ZERO, event(ORDER, "expired"));
-        AppendRecorder<String> handles = AppendRecorder.create();
-        Store<MemoryTransaction> delegate = store();
-        Store<String> decorator = new ForwardingStore<>(delegate) {
-            @Override
-            public Appends<String> appends() {
-                return handles.appends();
-            }
-
-            @Override
-            @SuppressWarnings("unchecked") // no transactional child uses the handle
-            public Cursors<String> cursors() {
-                return (Cursors<String>) (Cursors<?>) delegate.cursors();
-            }
-        };
-        try (handles;
-                Fanout<String> fanout = Fanout.builder(decorator).stream("orders", s -> s.entities("order"))
-                        .build()) {
-            fanout.start();
-            until(() -> !database.history(ORDER).isEmpty());
-
-            assertThatThrownBy(() -> fanout.schedule("tx", "key", now(), event(ORDER, "expired")))
-                    .isInstanceOf(UnsupportedOperationException.class)
-                    .hasMessageContaining("transaction handle");
-            assertThatThrownBy(() -> fanout.cancel("tx", "key")).isInstanceOf(UnsupportedOperationException.class);
-        }
     }
 
     @Test

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.ChildSpec;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -30,8 +30,8 @@ class PostgresCancelTenantTest extends CancelTenantContract<Connection> {
     }
 
     @Override
-    Store<Connection> store() {
-        return PostgresStore.of(pool);
+    Storage<Connection> store() {
+        return Storage.of(PostgresStore.of(pool));
     }
 
     @AfterEach

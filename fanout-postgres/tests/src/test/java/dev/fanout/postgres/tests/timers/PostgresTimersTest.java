@@ -11,7 +11,7 @@ import dev.fanout.Append;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.Status;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
@@ -62,8 +62,8 @@ class PostgresTimersTest extends TimersContract<Connection> {
     }
 
     @Override
-    Store<Connection> store() {
-        return PostgresStore.of(pool);
+    Storage<Connection> store() {
+        return Storage.of(PostgresStore.of(pool));
     }
 
     /** The other timer is due later, so its event proves that the node has tried the first. */

@@ -22,7 +22,7 @@ import dev.fanout.Rebuilds;
 import dev.fanout.Status;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.Upcaster;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.TestTime;
 import java.time.Duration;
@@ -50,7 +50,7 @@ abstract class TimersContract<T> {
         return Outcome.applied();
     };
 
-    abstract Store<T> store();
+    abstract Storage<T> store();
 
     @AfterEach
     void closeEngines() {
@@ -58,7 +58,7 @@ abstract class TimersContract<T> {
     }
 
     FanoutBuilder<T> bare() {
-        return Fanout.builder(store()).settings(Engines.BRISK.leaseLength(Duration.ofSeconds(20)));
+        return Fanout.builder(store().asStore()).settings(Engines.BRISK.leaseLength(Duration.ofSeconds(20)));
     }
 
     FanoutBuilder<T> orders() {

@@ -5,7 +5,7 @@ import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.internal.append.PartitionFunction;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.postgres.tests.torture.Checker.Child;
 import dev.fanout.postgres.tests.torture.Checker.Promise;
@@ -57,7 +57,7 @@ final class Cast {
         this.random = new SplittableRandom(seed);
     }
 
-    Fanout<Connection> engine(Store<Connection> source) {
+    Fanout<Connection> engine(Storage<Connection> source) {
         EffectFile chronicle = new EffectFile(directory, "chronicle", recorder.node());
         EffectFile later = new EffectFile(directory, "later", recorder.node());
         EffectFile index = new EffectFile(directory, "index", recorder.node());

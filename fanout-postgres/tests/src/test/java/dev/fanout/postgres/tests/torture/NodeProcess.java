@@ -7,6 +7,7 @@ import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Fanout;
 import dev.fanout.Queue;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.torture.Holds.Point;
 import java.nio.file.Path;
@@ -32,9 +33,9 @@ final class NodeProcess {
     private NodeProcess(Path directory, String node, String url, String user, long seed) {
         recorder = new Recorder(directory, node);
         pool = pool(url, user, node);
-        Witness store = new Witness(PostgresStore.of(pool), recorder);
+        Witness store = new Witness(Storage.of(PostgresStore.of(pool)), recorder);
         boolean byHand = Integer.parseInt(node.substring(1)) % 3 > 0;
-        fanout = new Cast(recorder, holds, directory, seed).engine(byHand ? store.plain() : store);
+        fanout = new Cast(recorder, holds, directory, seed).engine(byHand ? store.plain() : store.witnessed());
         appenders = new Appenders(fanout, recorder, seed);
         Queue queue = fanout.queue(Actors.QUEUE);
         worker = byHand ? new Claimer(queue, recorder, holds, seed) : new Handler(queue, store, holds, seed);

@@ -15,6 +15,7 @@ import dev.fanout.internal.store.Cursors.Parking;
 import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Diary;
 import dev.fanout.postgres.tests.kit.Engines;
@@ -63,21 +64,25 @@ class HeldSnapshotTest {
         try (Connection held = database.connect();
                 HikariDataSource pool = database.pool(2);
                 PostgresStore store = PostgresStore.of(pool)) {
-            Layout layout = store.open(new Declaration(
-                    List.of(StreamSpec.named("assets").entities("asset")),
-                    List.of(StoreRecords.child("search", "assets", "PLAIN", true, "00000000000000aa")),
-                    Shop.CODEC,
-                    Settings.defaults()));
+            Layout layout = Storage.of(store)
+                    .lifecycle()
+                    .open(new Declaration(
+                            List.of(StreamSpec.named("assets").entities("asset")),
+                            List.of(StoreRecords.child("search", "assets", "PLAIN", true, "00000000000000aa")),
+                            Shop.CODEC,
+                            Settings.defaults()));
             hold(held);
-            long node = store.leases().join("node", Duration.ofSeconds(10), Set.of("search"));
-            Lease lease = store.leases().take("child/search/0", 0, node).orElseThrow();
+            long node = Storage.of(store).leases().join("node", Duration.ofSeconds(10), Set.of("search"));
+            Lease lease =
+                    Storage.of(store).leases().take("child/search/0", 0, node).orElseThrow();
+
             Layout.Attachment child = layout.attachment("search").orElseThrow();
 
             long[] nanos = new long[SLABS];
             for (int slab = 0; slab < SLABS; slab++) {
                 long begun = System.nanoTime();
-                assertThat(store.cursors().gates(child, entities())).hasSize(slab == 0 ? 0 : ENTITIES);
-                store.cursors().advance(step(lease, child, slab));
+                assertThat(Storage.of(store).cursors().gates(child, entities())).hasSize(slab == 0 ? 0 : ENTITIES);
+                Storage.of(store).cursors().advance(step(lease, child, slab));
                 nanos[slab] = System.nanoTime() - begun;
             }
             // an updated row grew from 2 to 85 ms, forty times; the bound is wide for a machine that is busy

@@ -11,7 +11,7 @@ import dev.fanout.Filter;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.Subscriber;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.internal.jdbc.ChannelNames;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
@@ -148,10 +148,12 @@ class QuietStreamCostTest {
         private final int streams;
         private int readers = HANDLERS;
 
-        Service(int count, int quiet, UnaryOperator<Store<Connection>> wrapper) {
+        Service(int count, int quiet, UnaryOperator<Storage<Connection>> wrapper) {
             streams = 1 + quiet;
             for (int replica = 0; replica < count; replica++) {
-                FanoutBuilder<Connection> builder = Fanout.builder(wrapper.apply(PostgresStore.of(database.pool(4))))
+                FanoutBuilder<Connection> builder = Fanout.builder(
+                                wrapper.apply(Storage.of(PostgresStore.of(database.pool(4))))
+                                        .asStore())
                         .settings(SETTINGS);
                 for (int no = 0; no < streams; no++) {
                     String stream = "stream" + no;

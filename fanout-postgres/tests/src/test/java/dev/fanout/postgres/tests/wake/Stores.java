@@ -4,7 +4,7 @@ package dev.fanout.postgres.tests.wake;
 import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.Leases.Survey;
 import dev.fanout.internal.store.Notifications;
-import dev.fanout.internal.store.Store;
+import dev.fanout.internal.store.Storage;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -19,7 +19,7 @@ final class Stores {
     private Stores() {}
 
     /** Returns a store whose surveys wake no cursor. */
-    static Store<Connection> withoutSurveyedHeads(Store<Connection> store) {
+    static Storage<Connection> withoutSurveyedHeads(Storage<Connection> store) {
         Leases leases = proxy(Leases.class, (self, method, arguments) -> {
             Object result = call(store.leases(), method, arguments);
             return result instanceof Survey survey
@@ -38,7 +38,7 @@ final class Stores {
     }
 
     /** Returns a store that wraps its receiver of notifications as one that was written for 0.10 would. */
-    static Store<Connection> withoutStreamNumbers(Store<Connection> store) {
+    static Storage<Connection> withoutStreamNumbers(Storage<Connection> store) {
         Notifications wakes = proxy(
                 Notifications.class,
                 (self, method, arguments) -> method.getName().equals("listen")
@@ -58,9 +58,9 @@ final class Stores {
     }
 
     @SuppressWarnings("unchecked")
-    private static Store<Connection> replacing(Store<Connection> store, String name, Object part) {
+    private static Storage<Connection> replacing(Storage<Connection> store, String name, Object part) {
         return proxy(
-                Store.class,
+                Storage.class,
                 (self, method, arguments) -> method.getName().equals(name) ? part : call(store, method, arguments));
     }
 

@@ -15,6 +15,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
 import dev.fanout.Subscriber;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.internal.jdbc.ChannelNames;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
@@ -128,7 +129,8 @@ class StreamWakeTest {
     private void start(UnaryOperator<StreamSpec> source) throws Exception {
         for (String node : NODES) {
             FanoutBuilder<Connection> builder = Fanout.builder(
-                            Stores.withoutSurveyedHeads(PostgresStore.of(database.pool(4))))
+                            Stores.withoutSurveyedHeads(Storage.of(PostgresStore.of(database.pool(4))))
+                                    .asStore())
                     .settings(SETTINGS)
                     .stream("orders", stream -> source.apply(stream.entities("order")))
                     .stream("including", stream -> stream.including("orders"))

@@ -68,15 +68,8 @@ enum BrokenEngine {
     REPLAY_BY_ENTITY(
             "a rebuild replays entity by entity",
             "dev.fanout.internal.rebuild.RebuildPlanner",
-            "store.extension(OrderedHistory.class)",
+            "Optional.of(store.orderedHistory())",
             "Optional.empty()",
-            Use.APPEND_ORDER),
-
-    BATCH_SORTED(
-            "a batch is written in lock order",
-            "dev.fanout.internal.append.BatchOrder",
-            "store.extension(OrderedBatches.class).isPresent()",
-            "false",
             Use.APPEND_ORDER),
 
     STRICT_ORDER_IGNORED(
@@ -462,8 +455,8 @@ enum BrokenEngine {
     OUTAGE_FROM_OWN_CALLS(
             "a consumer reports an outage without asking the store for the successes of other processes",
             "dev.fanout.internal.consumer.OutageProber",
-            "!itemClaimer.marksFailing()",
-            "!lastCalls.servesSeveral()",
+            "List<Failing> marked = itemClaimer.failing();",
+            "if (!lastCalls.servesSeveral()) { return Long.MAX_VALUE; } List<Failing> marked = itemClaimer.failing();",
             "_OUTAGE"),
     LIST_BLAMES_FIRST_EVENT(
             "the failure of a list counts as that of its first event",

@@ -3,7 +3,7 @@ package dev.fanout.spring.boot.internal.append;
 
 import dev.fanout.Append;
 import dev.fanout.EntityRef;
-import dev.fanout.internal.store.HistoryPolicies;
+import dev.fanout.internal.store.History;
 import dev.fanout.spring.boot.FanoutEvent;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -77,8 +77,7 @@ public final class EventMapping {
     }
 
     Append toAppend(Object event) {
-        String entityId =
-                id == null ? HistoryPolicies.GENERATED_ID_PREFIX + UUID.randomUUID() : evaluate("id", id, event);
+        String entityId = id == null ? History.GENERATED_ID_PREFIX + UUID.randomUUID() : evaluate("id", id, event);
         String tenantName = tenant == null ? EntityRef.DEFAULT_TENANT : evaluate("tenant", tenant, event);
         try {
             Append append = Append.to(new EntityRef(tenantName, entityType(annotation), entityId));

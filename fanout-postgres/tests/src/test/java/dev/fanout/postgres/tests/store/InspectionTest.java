@@ -1,24 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.testkit.contract;
+package dev.fanout.postgres.tests.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.fanout.Fanout;
 import dev.fanout.Inspector.TableSize;
-import dev.fanout.internal.store.NodeVersions;
-import dev.fanout.internal.store.TableSizes;
+import dev.fanout.internal.store.Lag;
+import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Storage;
+import dev.fanout.postgres.PostgresStore;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import java.sql.Connection;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@code NodeVersions} and {@code TableSizes}, which only a store with a schema has. */
-abstract class InspectionContract<T> extends StoreFixture<T> {
+/** Tests the readings that are empty in a store without migrations and tables, and so are not in the contract. */
+@FanoutTest
+@Tag("long")
+@Tag("core")
+class InspectionTest {
+
+    private final Storage<Connection> store;
+    private final Fanout<Connection> fanout;
+
+    InspectionTest(TestDatabase database) {
+        PostgresStore postgres = PostgresStore.of(database.dataSource());
+        fanout = Fanout.builder(postgres).build();
+        store = Storage.of(postgres);
+    }
+
+    @AfterEach
+    void close() {
+        fanout.close();
+    }
 
     @Test
     void a_node_has_a_schema_version_while_it_is_registered() {
-        assumeTrue(store.extension(NodeVersions.class).isPresent(), "the store has no migrations");
-        NodeVersions versions = store.extension(NodeVersions.class).orElseThrow();
+        Leases versions = store.leases();
         long node = store.leases().join("contract", Duration.ofSeconds(10), Set.of());
 
         assertThat(versions.schemaVersions()).containsOnlyKeys(node);
@@ -29,8 +52,7 @@ abstract class InspectionContract<T> extends StoreFixture<T> {
 
     @Test
     void tables_are_listed_once_by_size_and_a_new_sample_shows_no_growth() {
-        assumeTrue(store.extension(TableSizes.class).isPresent(), "the store has no tables");
-        TableSizes sizes = store.extension(TableSizes.class).orElseThrow();
+        Lag sizes = store.lag();
         sizes.sampleTableSizes();
         sizes.sampleTableSizes();
 
