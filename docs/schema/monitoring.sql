@@ -293,6 +293,8 @@ create table fanout.problem (
     cause      text not null,
     remedy     text not null,
     expires_at timestamp with time zone not null,
+    child      text,
+    details    jsonb,
     PRIMARY KEY (kind, subject),
     CHECK (severity = ANY (ARRAY['WARNING'::text, 'ERROR'::text]))
 );

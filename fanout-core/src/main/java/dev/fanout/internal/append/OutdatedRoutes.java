@@ -9,6 +9,7 @@ import dev.fanout.internal.problem.RemedyText;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.Throwables;
 import dev.fanout.internal.store.AcceptedLosses;
+import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Storage;
@@ -82,9 +83,8 @@ public final class OutdatedRoutes {
     /** Reports that a stream lacks events that went to others, unless an operator has accepted that for all its children. */
     public void report(Layout.Stream missed, String type, List<Layout.Stream> others) {
         AcceptedLosses losses = store.acceptedLosses();
-        if (losses == null
-                || (!losses.acceptsUnrouted(missed.no(), type) && !extendReport(losses, missed, type, others))) {
-            store.lag().report(problem(store, missed, type, others), ProblemKind.UNTIL_RESOLVED);
+        if (!losses.acceptsUnrouted(missed.no(), type) && !extendReport(losses, missed, type, others)) {
+            store.lag().report(problem(store, missed, Set.of(type), names(others)), ProblemKind.UNTIL_RESOLVED);
         }
     }
 
@@ -97,21 +97,18 @@ public final class OutdatedRoutes {
         Set<String> types = new TreeSet<>(Set.of(type));
         Set<String> streams = new TreeSet<>(names(others));
         while (true) {
-            String stored = losses.reportUnrouted(problem(store, missed, types, List.copyOf(streams)));
-            if (StoredCauses.namesUnroutedType(stored, type)) {
+            if (!Causes.storable(lacks(missed, types)).equals(lacks(missed, types))) {
+                return false;
+            }
+            List<String> stored = losses.reportUnrouted(problem(store, missed, types, List.copyOf(streams)), types);
+            if (stored.contains(type) || !types.addAll(stored)) {
                 return true;
             }
             Layout layout = store.leases().survey().layout();
-            List<String> earlier = layout.stream(missed.no()).orElse(missed).entityTypes().stream()
-                    .filter(one -> StoredCauses.namesUnroutedType(stored, one))
-                    .toList();
-            if (!types.addAll(earlier)) {
-                return false;
-            }
             layout.streams().stream()
                     .filter(one ->
                             one.no() != missed.no() && layout.feeding(one).isEmpty())
-                    .filter(one -> !Collections.disjoint(one.entityTypes(), earlier))
+                    .filter(one -> !Collections.disjoint(one.entityTypes(), stored))
                     .forEach(one -> streams.add(one.name()));
         }
     }
@@ -120,18 +117,18 @@ public final class OutdatedRoutes {
         return streams.stream().map(Layout.Stream::name).toList();
     }
 
-    /** Returns the problem. {@link AcceptedLosses#accept} looks for {@link StoredCauses#unroutedType} in its cause. */
-    public static Problem problem(Storage<?> store, Layout.Stream own, String entityType, List<Layout.Stream> others) {
-        return problem(store, own, Set.of(entityType), names(others));
+    /** Returns the start of the cause. Nodes of release 0.12 search it for the types. */
+    private static String lacks(Layout.Stream own, Set<String> entityTypes) {
+        return "stream '" + own.name() + "' lacks events of the "
+                + entityTypes.stream().map(StoredCauses::unroutedType).collect(Collectors.joining(" and the "));
     }
 
     private static Problem problem(Storage<?> store, Layout.Stream own, Set<String> entityTypes, List<String> others) {
         String stream = own.name();
-        String types = entityTypes.stream().map(StoredCauses::unroutedType).collect(Collectors.joining(" and the "));
         return ProblemKind.EVENTS_NOT_ROUTED.problem(
                 stream,
-                "stream '" + stream + "' lacks events of the " + types + ", which another process"
-                        + " appended only to other streams. A rebuild does not replay them",
+                lacks(own, entityTypes)
+                        + ", which another process appended only to other streams. A rebuild does not replay them",
                 "If a child needs them, "
                         + RemedyText.including(store, own, others)
                         + ". Then rebuild the child, unless you replace it. Afterwards, or at once if the process selects"

@@ -18,6 +18,7 @@ import dev.fanout.internal.store.Leases.Node;
 import dev.fanout.internal.store.Leases.Survey;
 import dev.fanout.internal.store.Platform;
 import dev.fanout.internal.store.Storage;
+import dev.fanout.internal.store.RemedyTemplate;
 import dev.fanout.internal.topology.Announcements;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.DeclaredFilter;
@@ -428,7 +429,7 @@ public final class FilterRollout {
                         "a second service used this name for events of type '" + type
                                 + "', and its handler has missed some",
                         "Rename the handler in that service, and check its effects. Then run `fanout resolve filter_rollout "
-                                + child + "`, which accepts the missed events.");
+                                + RemedyTemplate.CHILD + "`, which accepts the missed events.");
                 store.lag().report(problem, ProblemKind.UNTIL_RESOLVED);
             }
             update(added, Set.of(), own);

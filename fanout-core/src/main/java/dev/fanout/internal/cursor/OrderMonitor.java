@@ -16,6 +16,7 @@ import dev.fanout.internal.store.Cursors.ParkedRecord;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Storage;
+import dev.fanout.internal.store.RemedyTemplate;
 import dev.fanout.internal.topology.EntityOrder;
 import java.time.Duration;
 import java.util.HashMap;
@@ -260,9 +261,10 @@ public final class OrderMonitor {
                 cause + ", so a read model that joins entities may be wrong",
                 "If the child joins entities, fix the cause first. If a line precedes its order and fails on a foreign key, let"
                         + " the line's handler insert the missing row and the order's upsert it, or the rebuild fails that way too."
-                        + " Then run `fanout rebuild " + attachment.declared()
+                        + " Then run `fanout rebuild " + RemedyTemplate.CHILD
                         + "`, and declare strictOrder to prevent this. If the child joins nothing, declare joins(false), or"
-                        + " joins = \"false\" in an annotation, or run `fanout resolve order_broken " + subject
+                        + " joins = \"false\" in an annotation, or run `fanout resolve order_broken "
+                        + IncompleteRebuilds.subject(RemedyTemplate.CHILD, attachment.generation())
                         + "` for now.");
     }
 }

@@ -13,6 +13,7 @@ import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Storage;
+import dev.fanout.internal.store.RemedyTemplate;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -215,8 +216,9 @@ public final class ForeignVersionDetector {
                 + event.entity() + " was delivered at gate version " + event.gateVersion()
                 + ", and the store already had "
                 + (conflict.isSameVersion() ? "that version with other content" : conflict.stored());
-        String remedy = "Check that no other database or child feeds this store, then run `fanout rebuild " + child
-                + "`. If the child was removed, run `fanout resolve foreign_version " + subject + "`.";
+        String remedy = "Check that no other database or child feeds this store, then run `fanout rebuild "
+                + RemedyTemplate.CHILD + "`. If the child was removed, run `fanout resolve foreign_version "
+                + IncompleteRebuilds.subject(RemedyTemplate.CHILD, attachment.generation()) + "`.";
         store.lag().report(ProblemKind.FOREIGN_VERSION.problem(subject, cause, remedy), ProblemKind.UNTIL_RESOLVED);
     }
 }

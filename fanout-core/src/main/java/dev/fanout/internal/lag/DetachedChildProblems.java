@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.lag;
 
+import static dev.fanout.internal.store.RemedyTemplate.child;
+
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.Attachments;
@@ -56,7 +58,8 @@ public final class DetachedChildProblems {
                 reading.places(),
                 reading.historyFrom(),
                 reading.hosts(),
-                RenamedChildProblems.withCurrentNames(shown, children));
+                RenamedChildProblems.withCurrentNames(shown, reading.templates(), children),
+                reading.templates());
     }
 
     /** Resolves the problems of deleted children. */
@@ -72,10 +75,5 @@ public final class DetachedChildProblems {
         return ProblemKind.of(problem.kind())
                 .filter(ENDING_WITH_CHILD::contains)
                 .isPresent();
-    }
-
-    /** A generation or a queue instance may follow the child's name. */
-    static String child(String subject) {
-        return subject.split("[@/]", 2)[0];
     }
 }

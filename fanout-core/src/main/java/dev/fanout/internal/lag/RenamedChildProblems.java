@@ -6,12 +6,15 @@ import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Storage;
+import dev.fanout.internal.store.RemedyTemplate;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Shows and resolves the stored problems of a renamed child under its current name. The stored rows keep the name that they had. */
 public final class RenamedChildProblems {
@@ -32,15 +35,16 @@ public final class RenamedChildProblems {
     }
 
     /** Replaces the former names. A problem that is also stored under the current name shows once. */
-    static List<Problem> withCurrentNames(List<Problem> problems, List<Attachments.Stored> children) {
+    static List<Problem> withCurrentNames(
+            List<Problem> problems, Map<Problem, RemedyTemplate> templates, List<Attachments.Stored> children) {
         List<Problem> shown = new ArrayList<>();
         for (Problem problem : problems) {
-            String name = DetachedChildProblems.child(problem.subject());
+            String name = RemedyTemplate.child(problem.subject());
             Problem current = children.stream()
                     .map(Attachments.Stored::attachment)
                     .filter(child -> child.formerNames().contains(name) && followsRename(problem.kind()))
                     .findFirst()
-                    .map(child -> renamed(problem, name, child.declared()))
+                    .map(child -> renamed(problem, templates.get(problem), name, child.declared()))
                     .orElse(null);
             if (current == null) {
                 shown.add(problem);
@@ -57,12 +61,14 @@ public final class RenamedChildProblems {
                         one -> one.kind().equals(wanted.kind()) && one.subject().equals(wanted.subject()));
     }
 
-    /** A stored remedy names its child only as the argument of these two commands. */
-    private static Problem renamed(Problem problem, String former, String current) {
-        String remedy = problem.remedy()
-                .replaceAll(
-                        "(`fanout (?:rebuild|resolve \\w+) )" + Pattern.quote(former) + "(?=[`@ ])",
-                        "$1" + Matcher.quoteReplacement(current));
+    /** Release 0.12 stores no template, and leaves an outdated one. Its remedies name their child only in these two commands. */
+    private static Problem renamed(Problem problem, @Nullable RemedyTemplate template, String former, String current) {
+        String remedy = template != null && template.render(template.child()).equals(problem.remedy())
+                ? template.render(current)
+                : problem.remedy()
+                        .replaceAll(
+                                "(`fanout (?:rebuild|resolve \\w+) )" + Pattern.quote(former) + "(?=[`@ ])",
+                                "$1" + Matcher.quoteReplacement(current));
         String subject = current + problem.subject().substring(former.length());
         return new Problem(problem.kind(), subject, problem.severity(), problem.cause(), remedy);
     }
@@ -70,7 +76,7 @@ public final class RenamedChildProblems {
     /** Resolves a problem that was stored under a former name of the subject's child. */
     public static void resolve(Storage<?> store, String kind, String subject) {
         if (followsRename(kind)) {
-            String name = DetachedChildProblems.child(subject);
+            String name = RemedyTemplate.child(subject);
             for (Attachments.Stored stored : store.attachments().all()) {
                 Attachment child = stored.attachment();
                 if (child.child().equals(name)) {

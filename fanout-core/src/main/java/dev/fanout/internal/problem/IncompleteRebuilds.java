@@ -6,6 +6,7 @@ import dev.fanout.internal.store.Gains;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.Storage;
+import dev.fanout.internal.store.RemedyTemplate;
 
 /**
  * Reports a derived store that a rebuild filled without events that it may need. The subject is the store's
@@ -43,7 +44,7 @@ public final class IncompleteRebuilds {
                         + " the entities' current state, for example with importBaseline, under a new event type, which"
                         + " handlers with side effects ignore.";
         Problem problem = ProblemKind.REBUILD_INCOMPLETE.problem(
-                subject, "the rebuilt store may lack data: " + reason, remedy(rebuild.child(), subject, first, supply));
+                subject, "the rebuilt store may lack data: " + reason, remedy(rebuild.generation(), first, supply));
         store.lag().report(problem, ProblemKind.UNTIL_RESOLVED);
     }
 
@@ -54,11 +55,12 @@ public final class IncompleteRebuilds {
         String first =
                 inclusion.isEmpty() ? "Finish the rollout." : "Unless it is declared already, " + inclusion + ".";
         return ProblemKind.REBUILD_INCOMPLETE.problem(
-                subject, "the child lacks earlier events: " + reason, remedy(child, subject, first, supply));
+                subject, "the child lacks earlier events: " + reason, remedy(generation, first, supply));
     }
 
-    private static String remedy(String child, String subject, String first, Supply supply) {
-        String resolve = "`fanout resolve rebuild_incomplete " + subject + "`";
+    private static String remedy(int generation, String first, Supply supply) {
+        String child = RemedyTemplate.CHILD;
+        String resolve = "`fanout resolve rebuild_incomplete " + subject(child, generation) + "`";
         String rollback = " Do not resolve it during a rollback if any release needs those events, because the warning"
                 + " does not return with that release.";
         if (supply.pruned()) {

@@ -4,6 +4,7 @@ package dev.fanout.internal.problem;
 import dev.fanout.EntityRef;
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.store.Causes;
+import dev.fanout.internal.store.RemedyTemplate;
 import dev.fanout.internal.store.Timers;
 import java.time.Duration;
 import java.util.List;
@@ -74,8 +75,10 @@ public final class TimerProblems {
                 child,
                 "a rebuild ignored the child's calls to schedule or cancel timers, and the child may not have received"
                         + " those events before: timers may be missing, or may still be waiting",
-                "Schedule and cancel the timers from your own data, then run `fanout resolve timer_skipped " + child
-                        + "`. Or run `fanout rebuild " + child + " --side-effects`, which also repeats its"
+                "Schedule and cancel the timers from your own data, then run `fanout resolve timer_skipped "
+                        + RemedyTemplate.CHILD
+                        + "`. Or run `fanout rebuild " + RemedyTemplate.CHILD
+                        + " --side-effects`, which also repeats its"
                         + " emails and sets fired or cancelled timers again, so that they fire anew.");
     }
 

@@ -7,6 +7,7 @@ import dev.fanout.internal.store.Cursors.Cursor;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Measures lag from the outbox to the log, and from the log to each child. */
@@ -90,14 +91,16 @@ public interface Lag {
      * @param places each partition of each attached child, including paused children
      * @param historyFrom the latest time before which events of a stream were pruned; empty if none were
      * @param hosts one entry for each attached child that is not paused
-     * @param problems the reported problems that have not expired; they may be limited to 1,000, errors first
+     * @param problems the reported problems that have not expired; a store may limit them to 1,000, errors first
+     * @param templates the stored templates of their remedies; outdated where release 0.12 has replaced the problem
      */
     record Reading(
             List<Lane> lanes,
             List<Place> places,
             Optional<Instant> historyFrom,
             List<Hosts> hosts,
-            List<Status.Problem> problems) {
+            List<Status.Problem> problems,
+            Map<Status.Problem, RemedyTemplate> templates) {
 
         /** Copies the lists. */
         public Reading {
@@ -105,6 +108,7 @@ public interface Lag {
             places = List.copyOf(places);
             hosts = List.copyOf(hosts);
             problems = List.copyOf(problems);
+            templates = Map.copyOf(templates);
         }
     }
 

@@ -4,7 +4,6 @@ package dev.fanout.internal.store;
 import dev.fanout.Append;
 import dev.fanout.AppendRefusedException;
 import dev.fanout.EntityRef;
-import dev.fanout.internal.problem.TimerProblems;
 import dev.fanout.internal.store.Appends.EntityAppend;
 import java.time.Duration;
 import java.time.Instant;
@@ -146,7 +145,7 @@ public interface Timers<T> {
      */
     boolean exists(T tx, String name, boolean inDefaultTenant);
 
-    /** Stores a child's {@link TimerProblems#skipped} in the application's transaction, until it is resolved. */
+    /** Stores a child's {@code timer_skipped} in the application's transaction, until it is resolved. */
     void reportSkipped(T tx, String child);
 
     /** Looks for due timers. The cost does not depend on how many are waiting. */

@@ -4,20 +4,22 @@ package dev.fanout.testkit.memory;
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.AcceptedLosses;
-import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
-import dev.fanout.internal.store.StoredCauses;
+import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Implements {@link AcceptedLosses} in memory. */
 record MemoryAcceptedLosses(MemoryDatabase database, NodeConnection nodeConnection) implements AcceptedLosses {
 
     @Override
-    public void accept(ProblemKind kind, String subject) {
+    public void accept(String kind, String subject) {
         nodeConnection.writeAsync(() -> {
-            database.layout.child(subject).ifPresent(child -> accept(kind, child.attachment()));
-            if (kind == ProblemKind.EVENTS_NOT_ROUTED) {
+            ProblemKind.of(kind)
+                    .ifPresent(known ->
+                            database.layout.child(subject).ifPresent(child -> accept(known, child.attachment())));
+            if (kind.equals(ProblemKind.EVENTS_NOT_ROUTED.id())) {
                 database.layout.layout().stream(subject).ifPresent(this::acceptUnrouted);
             }
             return true;
@@ -25,11 +27,7 @@ record MemoryAcceptedLosses(MemoryDatabase database, NodeConnection nodeConnecti
     }
 
     private void acceptUnrouted(Layout.Stream stream) {
-        String cause = database.problems
-                .cause(ProblemKind.EVENTS_NOT_ROUTED.id(), stream.name())
-                .orElse("");
-        stream.entityTypes().stream()
-                .filter(type -> StoredCauses.namesUnroutedType(cause, type))
+        reportedTypes(stream.name())
                 .forEach(type -> children(stream.no()).forEach(child -> database.layout.acceptUnrouted(child, type)));
     }
 
@@ -40,20 +38,21 @@ record MemoryAcceptedLosses(MemoryDatabase database, NodeConnection nodeConnecti
     }
 
     @Override
-    public String reportUnrouted(Problem problem) {
+    public List<String> reportUnrouted(Problem problem, Set<String> entityTypes) {
         return nodeConnection.writeAsync(() -> {
-            String stored =
-                    database.problems.cause(problem.kind(), problem.subject()).orElse("");
-            String cause = Causes.storable(problem.cause());
-            if (database.layout.layout().stream(problem.subject()).stream()
-                    .flatMap(stream -> stream.entityTypes().stream())
-                    .anyMatch(type -> StoredCauses.namesUnroutedType(stored, type)
-                            && !StoredCauses.namesUnroutedType(cause, type))) {
-                return stored;
+            if (entityTypes.containsAll(reportedTypes(problem.subject()))) {
+                database.problems.report(
+                        problem, database.clock.instant().plus(ProblemKind.UNTIL_RESOLVED), entityTypes);
             }
-            database.problems.report(problem, database.clock.instant().plus(ProblemKind.UNTIL_RESOLVED));
-            return cause;
+            return reportedTypes(problem.subject());
         });
+    }
+
+    private List<String> reportedTypes(String stream) {
+        return database.layout.layout().stream(stream).stream()
+                .flatMap(one -> one.entityTypes().stream())
+                .filter(type -> database.problems.hasEntityType(ProblemKind.EVENTS_NOT_ROUTED.id(), stream, type))
+                .toList();
     }
 
     private Stream<String> children(int stream) {

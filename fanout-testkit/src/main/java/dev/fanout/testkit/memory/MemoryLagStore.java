@@ -61,7 +61,8 @@ final class MemoryLagStore implements Lag {
                             .filter(child -> !child.paused())
                             .map(this::hosts)
                             .toList(),
-                    problems(now));
+                    problems(now),
+                    database.problems.templates());
         });
     }
 

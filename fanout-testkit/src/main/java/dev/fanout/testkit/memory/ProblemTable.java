@@ -3,18 +3,22 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.store.Causes;
+import dev.fanout.internal.store.RemedyTemplate;
+import dev.fanout.internal.store.StoredCauses;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Holds the reported problems. */
 final class ProblemTable {
 
     private record Key(String kind, String subject) {}
 
-    private record Row(Problem problem, Instant expiresAt) {}
+    private record Row(
+            Problem problem, Instant expiresAt, Optional<RemedyTemplate> template, Set<String> entityTypes) {}
 
     private final Map<Key, Row> rows = new HashMap<>();
     private final Map<Integer, Boolean> acceptedStarts = new HashMap<>();
@@ -25,13 +29,20 @@ final class ProblemTable {
     }
 
     void report(Problem problem, Instant expiresAt) {
+        report(problem, expiresAt, Set.of());
+    }
+
+    void report(Problem problem, Instant expiresAt, Set<String> entityTypes) {
         Problem stored = new Problem(
                 problem.kind(),
                 Causes.storable(problem.subject()),
                 problem.severity(),
                 Causes.storable(problem.cause()),
-                Causes.storable(problem.remedy()));
-        undoLog.put(rows, new Key(stored.kind(), stored.subject()), new Row(stored, expiresAt));
+                RemedyTemplate.remedy(problem));
+        undoLog.put(
+                rows,
+                new Key(stored.kind(), stored.subject()),
+                new Row(stored, expiresAt, RemedyTemplate.of(problem), Set.copyOf(entityTypes)));
     }
 
     void resolve(String kind, String subject) {
@@ -51,6 +62,21 @@ final class ProblemTable {
                 .filter(row -> row.expiresAt().isAfter(now))
                 .map(Row::problem)
                 .toList();
+    }
+
+    Map<Problem, RemedyTemplate> templates() {
+        Map<Problem, RemedyTemplate> templates = new HashMap<>();
+        rows.values().forEach(row -> row.template().ifPresent(template -> templates.put(row.problem(), template)));
+        return templates;
+    }
+
+    /** Searches the cause of a problem that was reported without entity types, as the PostgreSQL store does. */
+    boolean hasEntityType(String kind, String subject, String type) {
+        Row row = rows.get(new Key(kind, subject));
+        return row != null
+                && (row.entityTypes().isEmpty()
+                        ? StoredCauses.namesUnroutedType(row.problem().cause(), type)
+                        : row.entityTypes().contains(type));
     }
 
     Optional<String> cause(String kind, String subject) {

@@ -12,6 +12,7 @@ import dev.fanout.postgres.internal.jdbc.HeaderJson;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.postgres.internal.jdbc.ProblemParameters;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -91,11 +92,8 @@ public final class PostgresTimers implements Timers<Connection> {
     public void reportSkipped(Connection tx, String child) {
         try (NamedStatement call = prepareInApplication(tx, "append/report-skipped-timer")) {
             Status.Problem problem = TimerProblems.skipped(child);
-            call.set("kind", problem.kind())
-                    .set("subject", problem.subject())
-                    .set("severity", problem.severity().name())
-                    .set("cause", problem.cause())
-                    .set("remedy", problem.remedy());
+            ProblemParameters.bind(call, problem)
+                    .set("severity", problem.severity().name());
             call.execute();
         } catch (SQLException e) {
             throw appends.failure(tx, "reporting the skipped timers of " + child, e);

@@ -11,12 +11,18 @@ import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.util.List;
+import java.util.Set;
 
 /** Records accepted losses in the tables {@code attachment} and {@code queue_instance}. */
 public record PostgresAcceptedLosses(StoreContext storeContext) implements AcceptedLosses {
 
     @Override
-    public void accept(ProblemKind kind, String subject) {
+    public void accept(String kind, String subject) {
+        ProblemKind.of(kind).ifPresent(known -> accept(known, subject));
+    }
+
+    private void accept(ProblemKind kind, String subject) {
         switch (kind) {
             case LOST_RECORDS, NEEDS_REBUILD, STORE_EMPTIED -> run("cluster/accept-loss", kind.id(), subject);
             case LATE_START -> run("cluster/accept-late-start", kind.id(), subject);
@@ -38,7 +44,7 @@ public record PostgresAcceptedLosses(StoreContext storeContext) implements Accep
     }
 
     @Override
-    public String reportUnrouted(Problem problem) {
+    public List<String> reportUnrouted(Problem problem, Set<String> entityTypes) {
         return new PipelinedTransactions(storeContext.connectionRunner())
                 .run("reporting a problem", (connection, opening, openingResults) -> {
                     try (NamedStatement call =
@@ -50,10 +56,11 @@ public record PostgresAcceptedLosses(StoreContext storeContext) implements Accep
                                         "severity",
                                         ProblemKind.healthSeverity(problem).name())
                                 .setCause("cause", Causes.storable(problem.cause()))
-                                .setCause("remedy", Causes.storable(problem.remedy()));
+                                .setCause("remedy", Causes.storable(problem.remedy()))
+                                .set("types", connection.createArrayOf("text", entityTypes.toArray()));
                         return call.results()
                                 .skip(openingResults)
-                                .all(row -> row.getString(1))
+                                .all(row -> List.of((String[]) row.getArray(1).getArray()))
                                 .get(0);
                     }
                 });

@@ -7,9 +7,9 @@ import dev.fanout.Status;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.problem.RebuildProblems;
 import dev.fanout.internal.problem.TimerProblems;
-import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.Cursors.Cursor;
 import dev.fanout.internal.store.Lag;
+import dev.fanout.internal.store.RemedyTemplate;
 import dev.fanout.postgres.internal.audit.AuditRows;
 import dev.fanout.postgres.internal.jdbc.CounterColumns;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
@@ -17,6 +17,7 @@ import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
+import dev.fanout.postgres.internal.jdbc.ProblemParameters;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
@@ -27,7 +28,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -62,7 +65,8 @@ public final class PostgresLagStore implements Lag {
                 "cluster/read-lag")) {
             call.add(TimerProblems.OVERDUE_AFTER.toMillis()).add(TimerProblems.MAX_LISTED);
             MultiResults results = call.results().skip(1);
-            List<Status.Problem> problems = new ArrayList<>(results.all(PostgresLagStore::problem));
+            Map<Status.Problem, RemedyTemplate> templates = new HashMap<>();
+            List<Status.Problem> problems = new ArrayList<>(results.all(row -> problem(row, templates)));
             problems.addAll(results.skip(1).all(PostgresLagStore::rebuildProblem));
             results.skip(1).all(AuditRows::problems).forEach(problems::addAll);
             problems.addAll(results.skip(1).all(PostgresLagStore::timerProblem));
@@ -83,17 +87,22 @@ public final class PostgresLagStore implements Lag {
                     }
                 }
             }
-            return new Reading(lanes, places, historyFrom, hosts, problems);
+            return new Reading(lanes, places, historyFrom, hosts, problems, templates);
         }
     }
 
-    private static Status.Problem problem(ResultSet row) throws SQLException {
-        return new Status.Problem(
+    private static Status.Problem problem(ResultSet row, Map<Status.Problem, RemedyTemplate> templates)
+            throws SQLException {
+        Status.Problem problem = new Status.Problem(
                 row.getString("kind"),
                 row.getString("subject"),
                 Status.Severity.valueOf(row.getString("severity")),
                 row.getString("cause"),
                 row.getString("remedy"));
+        if (row.getString("template") != null) {
+            templates.put(problem, new RemedyTemplate(row.getString("child"), row.getString("template")));
+        }
+        return problem;
     }
 
     private static Status.Problem rebuildProblem(ResultSet row) throws SQLException {
@@ -181,11 +190,8 @@ public final class PostgresLagStore implements Lag {
 
     /** Runs a call that includes report-problem.sql. */
     static boolean report(NamedStatement call, Status.Problem problem, Duration validFor) throws SQLException {
-        call.set("kind", problem.kind())
-                .setCause("subject", Causes.storable(problem.subject()))
+        ProblemParameters.bind(call, problem)
                 .set("severity", ProblemKind.healthSeverity(problem).name())
-                .setCause("cause", Causes.storable(problem.cause()))
-                .setCause("remedy", Causes.storable(problem.remedy()))
                 .set("valid_millis", validFor.toMillis());
         return call.execute();
     }

@@ -9,6 +9,7 @@ import dev.fanout.Work;
 import dev.fanout.internal.bridge.DeliveryTransaction;
 import dev.fanout.internal.bridge.SharedTransaction;
 import dev.fanout.internal.store.Causes;
+import dev.fanout.internal.store.Appends;
 import dev.fanout.internal.store.Cursors;
 import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.GateCommits;
@@ -23,6 +24,7 @@ import dev.fanout.postgres.internal.jdbc.CounterColumns;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.NetworkTimeout;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
+import dev.fanout.postgres.internal.jdbc.ProblemParameters;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
@@ -335,12 +337,9 @@ public final class PostgresCursors implements Cursors<Connection> {
         if (warning != null) {
             try (NamedStatement report = statements.prepare(
                     connection, "cursor/leave-role", "cluster/report-first-problem", "cursor/resume-role")) {
-                report.set("role", session.role())
-                        .set("kind", warning.kind())
-                        .set("subject", warning.subject())
-                        .set("severity", warning.severity().name())
-                        .setCause("cause", Causes.storable(warning.cause()))
-                        .set("remedy", warning.remedy());
+                ProblemParameters.bind(report, warning)
+                        .set("role", session.role())
+                        .set("severity", warning.severity().name());
                 report.execute();
             }
         }

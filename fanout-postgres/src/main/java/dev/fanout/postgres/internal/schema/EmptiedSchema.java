@@ -12,6 +12,7 @@ import dev.fanout.postgres.SqlFailedException;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
+import dev.fanout.postgres.internal.jdbc.ProblemParameters;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.jdbc.TestRuns;
@@ -211,11 +212,8 @@ public final class EmptiedSchema implements EmptiedSchemas {
                 "Restore the database from a backup. Or rebuild the children, and run `fanout resolve data_lost "
                         + RemedyText.argument(name()) + "`.");
         try (NamedStatement call = context.prepare(connection, "cluster/report-problem")) {
-            call.set("kind", loss.kind())
-                    .set("subject", loss.subject())
+            ProblemParameters.bind(call, loss)
                     .set("severity", ProblemKind.healthSeverity(loss).name())
-                    .set("cause", loss.cause())
-                    .set("remedy", loss.remedy())
                     .set("valid_millis", UNTIL_RESOLVED.toMillis());
             return call.executeUpdate() > 0;
         }

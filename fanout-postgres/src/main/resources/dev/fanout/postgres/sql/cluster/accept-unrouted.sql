@@ -1,11 +1,10 @@
--- Accepts for a stream's present children that it lacks events of the entity type that the report names (OutdatedRoutes.report).
 -- Accepts, for a stream's children, every entity type that its events_not_routed names.
 -- Parameters: 1 kind · 2 stream
 -- Reads: problem by primary key; stream, attachment (small) · Writes: attachment · Locks: those rows by ascending number
 with reported as (
     select s.no, pg_catalog.jsonb_object_agg(t.type, true) as types
-      from ${schema}.problem p join ${schema}.stream s on s.name = p.subject, pg_catalog.unnest(s.entity_types) t (type)
-     where p.kind = ? and p.subject = ? and pg_catalog.strpos(p.cause, 'entity type ''' || t.type || '''') > 0
+      from ${schema}.problem p join ${schema}.stream s on s.name = p.subject, lateral (${include:unrouted-types}) t
+     where p.kind = ? and p.subject = ?
      group by s.no)
 update ${schema}.attachment a
    set declared = a.declared || pg_catalog.jsonb_build_object('unrouted', coalesce(a.declared -> 'unrouted', '{}') || r.types)

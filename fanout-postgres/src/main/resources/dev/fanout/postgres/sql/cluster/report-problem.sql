@@ -1,6 +1,8 @@
 -- Stores a problem in place of one with the same kind and subject.
 -- Writes: problem by primary key · Locks: that row
-insert into ${schema}.problem (kind, subject, severity, cause, remedy, expires_at)
-values (:kind, :subject, :severity, :cause, :remedy, pg_catalog.clock_timestamp() + :valid_millis::bigint * interval '1 millisecond')
+insert into ${schema}.problem (kind, subject, severity, cause, remedy, expires_at, child, details)
+values (:kind, :subject, :severity, :cause, :remedy, pg_catalog.clock_timestamp() + :valid_millis::bigint * interval '1 millisecond',
+        nullif(:child::text, ''), nullif(pg_catalog.jsonb_build_object('remedy', :template::text), '{"remedy": ""}'))
 on conflict (kind, subject) do update
-   set severity = excluded.severity, cause = excluded.cause, remedy = excluded.remedy, expires_at = excluded.expires_at
+   set severity = excluded.severity, cause = excluded.cause, remedy = excluded.remedy, expires_at = excluded.expires_at,
+       child = excluded.child, details = excluded.details

@@ -1,13 +1,13 @@
--- Stores a stream's events_not_routed, unless the stored cause names an entity type of the stream that the new cause lacks.
--- Returns the cause that is stored afterwards.
+-- Stores a stream's events_not_routed, unless the stored report has an entity type of the stream that the new one lacks.
+-- Returns the entity types that are stored afterwards.
 -- Reads: stream (small) · Writes: problem by primary key · Locks: that row
-insert into ${schema}.problem as p (kind, subject, severity, cause, remedy, expires_at)
-values (:kind, :subject, :severity, :cause, :remedy, pg_catalog.clock_timestamp() + interval '100 years')
+insert into ${schema}.problem as p (kind, subject, severity, cause, remedy, expires_at, details)
+values (:kind, :subject, :severity, :cause, :remedy, pg_catalog.clock_timestamp() + interval '100 years',
+        pg_catalog.jsonb_build_object('entityTypes', :types::text[], 'cause', :cause::text))
 on conflict (kind, subject) do update
-   set (severity, cause, remedy, expires_at) = (
+   set (severity, cause, remedy, expires_at, details) = (
        select excluded.severity, case when k.kept then p.cause else excluded.cause end,
-              case when k.kept then p.remedy else excluded.remedy end, excluded.expires_at
-         from (select exists (select from ${schema}.stream s, pg_catalog.unnest(s.entity_types) t (type)
-                               where s.name = p.subject and pg_catalog.strpos(p.cause, 'entity type ''' || t.type || '''') > 0
-                                 and pg_catalog.strpos(excluded.cause, 'entity type ''' || t.type || '''') = 0)) k (kept))
-returning p.cause
+              case when k.kept then p.remedy else excluded.remedy end, excluded.expires_at,
+              case when k.kept then p.details else excluded.details end
+         from (select not array(${include:unrouted-types}) <@ :types::text[]) k (kept))
+returning array(${include:unrouted-types})

@@ -24,10 +24,12 @@ import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.RemedyTemplate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Tests the initial state of a rebuild's attachment and what it inherits from the child. */
@@ -207,11 +209,11 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
         AcceptedLosses losses = store.acceptedLosses();
         int stream = assets(0).stream();
         ProblemKind kind = ProblemKind.EVENTS_NOT_ROUTED;
-        losses.accept(kind, "assets");
+        losses.accept(kind.id(), "assets");
         assertThat(losses.acceptsUnrouted(stream, "asset")).isFalse();
 
         store.lag().report(kind.problem("assets", "lacks the entity type 'asset'", "Resolve it."), HOUR);
-        losses.accept(kind, "assets");
+        losses.accept(kind.id(), "assets");
         assertThat(losses.acceptsUnrouted(stream, "asset")).isTrue();
         assertThat(losses.acceptsUnrouted(stream, "order")).isFalse();
 
@@ -220,9 +222,34 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
         assertThat(losses.acceptsUnrouted(stream, "asset")).isFalse();
     }
 
+    @Test
+    void unrouted_events_are_accepted_for_the_stored_entity_types_whatever_the_cause_says() {
+        AcceptedLosses losses = store.acceptedLosses();
+        int stream = assets(0).stream();
+        var problem = ProblemKind.EVENTS_NOT_ROUTED.problem("assets", "other words", "Resolve it.");
+
+        assertThat(losses.reportUnrouted(problem, Set.of("asset"))).containsExactly("asset");
+        assertThat(losses.reportUnrouted(problem, Set.of("order"))).containsExactly("asset");
+        losses.accept(problem.kind(), "assets");
+
+        assertThat(losses.acceptsUnrouted(stream, "asset")).isTrue();
+    }
+
+    @Test
+    void a_remedy_is_stored_with_its_template_until_another_report_replaces_it() {
+        String text = "Empty " + RemedyTemplate.CHILD + ".";
+        store.lag().report(ProblemKind.ORDER_BROKEN.problem("search@1", "a cause", text), HOUR);
+        var shown = ProblemKind.ORDER_BROKEN.problem("search@1", "a cause", "Empty search.");
+        assertThat(store.lag().read().problems()).contains(shown);
+        assertThat(store.lag().read().templates()).containsEntry(shown, new RemedyTemplate("search", text));
+
+        store.lag().report(shown, HOUR);
+        assertThat(store.lag().read().templates()).isEmpty();
+    }
+
     private void accept(ProblemKind kind) {
         AcceptedLosses losses = store.acceptedLosses();
-        losses.accept(kind, "search");
+        losses.accept(kind.id(), "search");
     }
 
     private boolean showsNeedForRebuild() {

@@ -169,7 +169,6 @@ abstract class LagContract<T> extends RebuildFixture<T> {
         assertThat(facts.read(child("table"))).isEmpty();
         assertThat(place("search", 0).failure().map(Status.Failure::cause)).contains("bug");
 
-        // An earlier release stores only the text.
         FailedEvent later = new FailedEvent(due.entity(), "changed", 3, Duration.ofHours(1), false);
         facts.failed(List.of(new Failure(bug.failed(), bug.kind(), later)));
         assertThat(Objects.requireNonNull(facts.read(child("search")).get(0).event())

@@ -22,6 +22,7 @@ import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -39,7 +40,7 @@ class BacklogLagTest {
     private final VirtualPlatform time = VirtualPlatform.seeded(1);
     private final MemoryDatabase database =
             MemoryDatabase.create(SteppingClock.over(time::nanoTime, Instant.parse("2026-01-01T00:00:00Z")));
-    private Reading reading = new Reading(List.of(), List.of(), Optional.empty(), List.of(), List.of());
+    private Reading reading = new Reading(List.of(), List.of(), Optional.empty(), List.of(), List.of(), Map.of());
 
     @Test
     void a_child_that_is_slower_than_the_relay_is_not_stuck_while_a_backlog_drains() {
@@ -163,7 +164,7 @@ class BacklogLagTest {
     }
 
     private static Reading reading(List<Lane> lanes, Place... places) {
-        return new Reading(lanes, List.of(places), Optional.empty(), List.of(), List.of());
+        return new Reading(lanes, List.of(places), Optional.empty(), List.of(), List.of(), Map.of());
     }
 
     private static Lane lane(int lane, long waiting) {

@@ -5,6 +5,7 @@ import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
+import dev.fanout.internal.store.RemedyTemplate;
 import java.time.Duration;
 import java.util.Set;
 import java.util.TreeSet;
@@ -52,7 +53,7 @@ final class SkippedItems {
                         queue,
                         Severity.ERROR,
                         cause,
-                        REMEDY + ". Then run `fanout resolve items_skipped " + queue + "`."),
+                        REMEDY + ". Then run `fanout resolve items_skipped " + RemedyTemplate.CHILD + "`."),
                 UNTIL_RESOLVED);
         types = all;
         reportedAt = now;
