@@ -195,11 +195,8 @@ public final class PostgresTimers implements Timers<Connection> {
         delete(tx, finished);
         for (Status.Problem dropped : TimerProblems.dropped(due, finished)) {
             try (NamedStatement call = storeContext.prepare(tx, "cluster/report-problem")) {
-                call.set("kind", dropped.kind())
-                        .set("subject", dropped.subject())
+                ProblemParameters.bind(call, dropped)
                         .set("severity", dropped.severity().name())
-                        .set("cause", dropped.cause())
-                        .set("remedy", dropped.remedy())
                         .set("valid_millis", TimerProblems.DROPPED_FOR.toMillis());
                 call.execute();
             }

@@ -40,6 +40,7 @@ class NamedParametersTest {
             "CounterColumns", "MultiCheckpointCall FullCheckpointCall",
             "MultiCheckpointCall", "FullCheckpointCall",
             "PostgresLagStore", "PostgresGains",
+            "ProblemParameters", "EmptiedSchema PostgresCursors PostgresGains PostgresLagStore PostgresTimers",
             "SingleEntityAppendCall", "AppendBatchCall DistinctBatchCall FastPathAppendCall FullCheckpointCall");
 
     private static final List<Sources> MODULES = List.of(
