@@ -562,7 +562,7 @@
             <!-- an offline build stays possible -->
             <detectLinks>false</detectLinks>
             <detectJavaApiLink>false</detectJavaApiLink>
-            <excludePackageNames>*.internal:*.internal.*:*.autoconfigure:dev.fanout.spi</excludePackageNames>
+            <excludePackageNames>*.internal:*.internal.*:*.autoconfigure</excludePackageNames>
           </configuration>
           <executions>
             <execution>
@@ -572,16 +572,12 @@
                 <goal>jar</goal>
               </goals>
             </execution>
-            <!--
-              For mvn javadoc:aggregate. Unlike the jars, it includes dev.fanout.spi, to which the testkit refers: JDK 17's
-              javadoc crashes on a type that is nested in an excluded record.
-            -->
+            <!-- For mvn javadoc:aggregate. -->
             <execution>
               <id>default-cli</id>
               <configuration>
                 <doctitle>fanout API</doctitle>
                 <windowtitle>fanout API</windowtitle>
-                <excludePackageNames>*.internal:*.internal.*:*.autoconfigure</excludePackageNames>
                 <skippedModules>.*-example-.*,.*-tests,.*-docs-.*,fanout-harness</skippedModules>
               </configuration>
             </execution>

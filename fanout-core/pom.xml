@@ -141,21 +141,6 @@
       </plugin>
       <plugin>
         <artifactId>maven-javadoc-plugin</artifactId>
-        <executions>
-          <!-- For store implementers. The main Javadoc leaves out dev.fanout.spi. -->
-          <execution>
-            <id>spi-javadoc</id>
-            <phase>${docs.phase}</phase>
-            <goals>
-              <goal>jar</goal>
-            </goals>
-            <configuration>
-              <classifier>spi-javadoc</classifier>
-              <outputDirectory>${project.build.directory}/spi-reports</outputDirectory>
-              <excludePackageNames>*.internal:*.internal.*</excludePackageNames>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <groupId>org.codehaus.mojo</groupId>

@@ -29,11 +29,13 @@ open module dev.fanout.postgres {
     exports dev.fanout.postgres.internal.jdbc;
     exports dev.fanout.postgres.internal.log;
     exports dev.fanout.postgres.internal.notify;
+    exports dev.fanout.postgres.internal.platform;
     exports dev.fanout.postgres.internal.queue;
     exports dev.fanout.postgres.internal.ratelimit;
     exports dev.fanout.postgres.internal.rebuild;
     exports dev.fanout.postgres.internal.schema;
     exports dev.fanout.postgres.internal.topology;
     exports dev.fanout.postgres.rollup;
+    exports dev.fanout.postgres.rollup.internal;
     exports dev.fanout.spring;
 }

@@ -4,6 +4,7 @@ package dev.fanout;
 import dev.fanout.internal.admin.DefaultRebuilds;
 import dev.fanout.internal.admin.EngineInternals;
 import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.FilterSet;
 import dev.fanout.internal.engine.EngineBuilder;
 import dev.fanout.internal.store.Storage;
 import java.util.Objects;
@@ -33,6 +34,11 @@ public final class FanoutBuilder<T> {
                 return fanout.rebuilds() instanceof DefaultRebuilds<H> real
                         ? Optional.of(new EngineInternals<>(real.engine()))
                         : Optional.empty();
+            }
+
+            @Override
+            public <V> FilterSet<V> newFilterSet() {
+                return new FilterIndex<>();
             }
         });
     }

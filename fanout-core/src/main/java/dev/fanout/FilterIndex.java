@@ -3,6 +3,7 @@ package dev.fanout;
 
 import dev.fanout.Filter.Condition;
 import dev.fanout.Filter.Operator;
+import dev.fanout.internal.bridge.FilterSet;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -20,12 +21,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Each filter is indexed by its type patterns and, if possible, by its most selective payload condition. Matching an
  * event against 100,000 filters with the same type and different values therefore costs the same as against one. Only
  * the candidates from the index are tested against their remaining conditions.
- *
- * <p>Not thread-safe.
- *
- * @param <V> the type of a filter's owner, compared with {@code equals}
  */
-public final class FilterIndex<V> {
+final class FilterIndex<V> implements FilterSet<V> {
 
     /** A condition with more values than this is not indexed. */
     private static final int MAX_INDEXED_VALUES = 16;
@@ -55,15 +52,7 @@ public final class FilterIndex<V> {
         }
     }
 
-    /** Creates an empty index. */
-    public FilterIndex() {}
-
-    /**
-     * Adds a filter, replacing the owner's previous filter.
-     *
-     * @param owner the filter's owner
-     * @param filter the filter
-     */
+    @Override
     public void put(V owner, Filter filter) {
         Objects.requireNonNull(filter, "filter");
         remove(owner);
@@ -116,12 +105,7 @@ public final class FilterIndex<V> {
                 .toList();
     }
 
-    /**
-     * Removes a filter.
-     *
-     * @param owner the filter's owner
-     * @return whether there was one
-     */
+    @Override
     public boolean remove(V owner) {
         IndexedFilter<V> indexed = all.remove(owner);
         if (indexed == null) {
@@ -137,22 +121,12 @@ public final class FilterIndex<V> {
         return true;
     }
 
-    /**
-     * Returns whether there is no filter.
-     *
-     * @return true if it is empty
-     */
+    @Override
     public boolean isEmpty() {
         return all.isEmpty();
     }
 
-    /**
-     * Finds the filters that match an event.
-     *
-     * @param event the event
-     * @return the owners of the matching filters
-     * @throws CodecException if the payload must be read and is not JSON
-     */
+    @Override
     public Set<V> passing(Event event) {
         List<String> matching = matchingPatterns(event.type());
         if (matching.isEmpty()) {

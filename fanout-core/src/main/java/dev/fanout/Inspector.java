@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -205,24 +204,6 @@ public interface Inspector {
     record Published(int partition, long position, Instant at, Event event) {}
 
     /**
-     * The disk use of one of the store's tables.
-     *
-     * @param table the table's name
-     * @param bytes its size, including indexes and free space
-     * @param bytesPerDay its growth over about the last day, which can be negative. It is extrapolated during the first
-     *     day, and empty until a node has run for about two minutes
-     */
-    record TableSize(String table, long bytes, OptionalLong bytesPerDay) {}
-
-    /**
-     * Reads the sizes of the store's tables, without scanning them.
-     *
-     * @return the tables, largest first; empty for a store without tables
-     * @throws FanoutException if a table is locked exclusively, as during {@code VACUUM FULL}
-     */
-    List<TableSize> tableSizes();
-
-    /**
      * The state of a definition of the module {@code fanout-documents}.
      *
      * @param name the definition's name, which is also that of its stream
@@ -253,37 +234,6 @@ public interface Inspector {
             long sweepRepairs) {}
 
     /**
-     * A watched table, and one way from its changed rows to their documents.
-     *
-     * @param table the name as in SQL, with its schema
-     * @param key the columns whose old and new values are recorded; empty if a change refreshes all documents
-     * @param columns the columns whose updates count as changes
-     * @param lookup selects the affected ids from the key's values; empty if the key is the id, or is empty
-     * @param derived whether fanout derived this from the query; otherwise the application declared it
-     * @param missingIndexes the {@code create index} statements that the lookup needs, without a final semicolon
-     */
-    record DocumentWatch(
-            String table,
-            List<String> key,
-            List<String> columns,
-            Optional<String> lookup,
-            boolean derived,
-            List<String> missingIndexes) {
-
-        /** Copies the lists. */
-        public DocumentWatch {
-            key = List.copyOf(key);
-            columns = List.copyOf(columns);
-            missingIndexes = List.copyOf(missingIndexes);
-        }
-
-        /** {@return whether a change to the table refreshes all documents} */
-        public boolean refreshesAll() {
-            return key.isEmpty();
-        }
-    }
-
-    /**
      * An unfinished refresh of documents.
      *
      * @param number identifies it among the refreshes of all definitions
@@ -311,27 +261,8 @@ public interface Inspector {
         }
     }
 
-    /**
-     * A document that cannot be loaded or appended. It keeps its previous content.
-     *
-     * @param id the document's id
-     * @param cause the cause of the last failure
-     * @param attempts the number of failed attempts
-     * @param failedAt the time of the last failure
-     * @param retryAt the earliest time of the next scheduled attempt
-     */
-    record DocumentFailure(String id, String cause, int attempts, Instant failedAt, Instant retryAt) {}
-
     /** {@return the documents definitions that any process has stored, ordered by name} */
     List<DocumentStatus> documents();
-
-    /**
-     * Reads the tables that a documents definition watches, as a node last stored them.
-     *
-     * @param definition the definition's name
-     * @return one entry per table and lookup, ordered by table; empty until a node has run the definition
-     */
-    List<DocumentWatch> documentWatches(String definition);
 
     /**
      * Reads the unfinished refreshes of a documents definition.
@@ -342,16 +273,6 @@ public interface Inspector {
      * @throws IllegalArgumentException if the limit is not positive
      */
     List<DocumentRefresh> documentRefreshes(String definition, int limit);
-
-    /**
-     * Reads the failing documents of a definition.
-     *
-     * @param definition the definition's name
-     * @param limit the maximum number, 1 or more
-     * @return the failures, most recent first; empty for an unknown definition
-     * @throws IllegalArgumentException if the limit is not positive
-     */
-    List<DocumentFailure> documentFailures(String definition, int limit);
 
     /**
      * Sums up the items of every attached or paused queue in one query, which is cheap enough to poll. It counts up to

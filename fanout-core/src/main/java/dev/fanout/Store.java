@@ -25,6 +25,7 @@ public abstract class Store<T> implements AutoCloseable {
      * @return the same instance on every call
      * @hidden
      */
+    @SuppressWarnings("InvalidBlockTag") // Javadoc knows @hidden
     protected abstract Storage<T> storage();
 
     /**

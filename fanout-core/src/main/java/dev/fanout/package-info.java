@@ -44,7 +44,7 @@
  *   <dt>Read your own writes
  *   <dd>{@link dev.fanout.Appended}, {@link dev.fanout.Applied}, {@link dev.fanout.Reads}
  *   <dt>Filter and control children
- *   <dd>{@link dev.fanout.Children}, {@link dev.fanout.Filter}, {@link dev.fanout.FilterIndex},
+ *   <dd>{@link dev.fanout.Children}, {@link dev.fanout.Filter},
  *       {@link dev.fanout.Rate}, {@link dev.fanout.RateLimits}, {@link dev.fanout.Repartition}
  *   <dt>Handle failed deliveries
  *   <dd>{@link dev.fanout.ParkedEntity}, {@link dev.fanout.FailureKind}, {@link dev.fanout.OutageException},

@@ -3,11 +3,9 @@ package dev.fanout.postgres;
 
 import dev.fanout.Fanout;
 import dev.fanout.Inspector;
-import dev.fanout.Inspector.TableSize;
 import dev.fanout.LagLimits;
 import dev.fanout.Settings;
 import dev.fanout.Status.Problem;
-import dev.fanout.postgres.internal.doctor.DiskReport;
 import dev.fanout.postgres.internal.doctor.Examination;
 import dev.fanout.postgres.internal.doctor.Limits;
 import dev.fanout.postgres.internal.doctor.UnusedCodec;
@@ -16,7 +14,6 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 
@@ -67,7 +64,7 @@ public final class Doctor {
                 Duration.ofMinutes(5),
                 LagLimits.defaults(),
                 64L << 20,
-                Duration.ofSeconds(5));
+                Limits.DEFAULT_TIMEOUT);
     }
 
     /**
@@ -158,30 +155,6 @@ public final class Doctor {
                 .lagLimits(lagLimits)
                 .build()) {
             return fanout.inspect().problems(fanout.inspect().observeStatus());
-        }
-    }
-
-    /**
-     * Reads the size and growth of the store's tables, without scanning them.
-     *
-     * @return the tables, and advice if the history dominates them
-     * @throws dev.fanout.FanoutException if the database is unreachable, or the schema is absent, older or locked
-     */
-    public DiskUse diskUse() {
-        return DiskReport.read(dataSource, schema, timeout);
-    }
-
-    /**
-     * The disk use of a store. A large history is no fault, so the advice is not a {@link Finding}.
-     *
-     * @param tables the tables, largest first
-     * @param suggestion advice to set a history policy, if the history takes at least half of the space and 8 MiB
-     */
-    public record DiskUse(List<TableSize> tables, Optional<String> suggestion) {
-
-        /** Copies the list. */
-        public DiskUse {
-            tables = List.copyOf(tables);
         }
     }
 

@@ -38,6 +38,7 @@ import dev.fanout.postgres.internal.log.PostgresRetention;
 import dev.fanout.postgres.internal.log.PostgresTenantEventReader;
 import dev.fanout.postgres.internal.log.TenantNotifyDebouncer;
 import dev.fanout.postgres.internal.notify.PostgresNotifications;
+import dev.fanout.postgres.internal.platform.SystemPlatform;
 import dev.fanout.postgres.internal.queue.PostgresClaims;
 import dev.fanout.postgres.internal.queue.PostgresFilterBlockedEntities;
 import dev.fanout.postgres.internal.queue.PostgresInstanceControls;
@@ -293,6 +294,7 @@ public final class PostgresStore extends Store<Connection> {
 
     /** @hidden */
     @Override
+    @SuppressWarnings("InvalidBlockTag") // Javadoc knows @hidden
     protected Storage<Connection> storage() {
         return storage;
     }

@@ -105,6 +105,7 @@ public final class AppendRecorder<T> extends Store<T> {
 
     /** @hidden */
     @Override
+    @SuppressWarnings("InvalidBlockTag") // Javadoc knows @hidden
     protected Storage<T> storage() {
         return storage;
     }

@@ -91,6 +91,7 @@ public final class FaultyStore<T> extends Store<T> {
 
     /** @hidden */
     @Override
+    @SuppressWarnings("InvalidBlockTag") // Javadoc knows @hidden
     protected Storage<T> storage() {
         return storage;
     }

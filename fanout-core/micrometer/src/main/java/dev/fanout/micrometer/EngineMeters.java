@@ -64,7 +64,7 @@ final class EngineMeters {
         this.rateLimits = rateLimits;
         this.rates = new RateLimitMeters(group, poller::isFresh);
         this.audits = new AuditMeters(summaries, group, poller::isFresh);
-        this.tables = new TableMeters(() -> inspector.get().tableSizes(), group, poller::isFresh);
+        this.tables = new TableMeters(() -> EngineAccess.of(inspector.get()).tableSizes(), group, poller::isFresh);
         this.queues = new QueueMeters(group, poller::isFresh);
         this.inspector = inspector;
         this.poller = poller;

@@ -2,7 +2,7 @@
 package dev.fanout.micrometer;
 
 import dev.fanout.FanoutException;
-import dev.fanout.Inspector.TableSize;
+import dev.fanout.internal.store.TableSize;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -9,6 +9,7 @@ import dev.fanout.ParkedEntity;
 import dev.fanout.UnknownChildException;
 import dev.fanout.Verified;
 import dev.fanout.internal.audit.AuditDefinition;
+import dev.fanout.internal.bridge.ParkedOperations;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.engine.EngineBuilder;
 import dev.fanout.internal.rebuild.CompactedStreams;
@@ -20,6 +21,7 @@ import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.ParkedCause;
 import dev.fanout.internal.topology.ChildValidator;
 import dev.fanout.internal.topology.DeclarationMapper;
 import dev.fanout.internal.topology.StreamTreeValidator;
@@ -43,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> the store's transaction handle
  */
-public final class DefaultChildren<T> implements Children<T> {
+public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
 
     private static final int DEFAULT_LIST_LIMIT = 1_000;
     private static final Pattern CAUSE_KEY = Pattern.compile("[0-9a-f]{1,64}");

@@ -8,16 +8,20 @@ import dev.fanout.Inspector;
 import dev.fanout.Queue;
 import dev.fanout.Status;
 import dev.fanout.internal.bridge.DeliveryTrace;
+import dev.fanout.internal.bridge.Diagnostics;
 import dev.fanout.internal.cluster.Resource.PartitionResource;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.Attachments;
+import dev.fanout.internal.store.DocumentFailure;
 import dev.fanout.internal.store.DocumentOperations;
+import dev.fanout.internal.store.DocumentWatch;
 import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.Leases.Survey;
+import dev.fanout.internal.store.TableSize;
 import dev.fanout.internal.topology.Announcements;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -34,7 +38,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Inspector} on an engine's store. */
-public final class DefaultInspector implements Inspector, DeliveryTrace.Source {
+public final class DefaultInspector implements Inspector, Diagnostics, DeliveryTrace.Source {
 
     private static final int QUEUE_INSTANCE_LIMIT = 1_000;
     private static final int QUEUE_ITEM_LIMIT = 100_000;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.admin;
 
-import dev.fanout.Children.ParkedPage;
 import dev.fanout.ParkedEntity;
+import dev.fanout.internal.bridge.ParkedOperations.ParkedPage;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Parked.Position;

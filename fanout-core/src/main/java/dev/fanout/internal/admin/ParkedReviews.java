@@ -3,8 +3,8 @@ package dev.fanout.internal.admin;
 
 import static dev.fanout.internal.store.Parked.UNBOUNDED;
 
-import dev.fanout.Children.ParkedReview;
 import dev.fanout.EntityRef;
+import dev.fanout.internal.bridge.ParkedOperations.ParkedReview;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Parked.Action;

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.bridge;
 
+import dev.fanout.Children;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
+import dev.fanout.Inspector;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Queue;
 import dev.fanout.Status;
@@ -35,6 +37,9 @@ public final class EngineAccess {
 
         /** Implements {@link EngineAccess#find}. */
         <T> Optional<Internals<T>> internals(Fanout<T> fanout);
+
+        /** Implements {@link EngineAccess#newFilterSet}. */
+        <V> FilterSet<V> newFilterSet();
     }
 
     /**
@@ -96,6 +101,21 @@ public final class EngineAccess {
     /** Returns the internal side of a builder. */
     public static Declarations of(FanoutBuilder<?> builder) {
         return Objects.requireNonNull(bridge).declarations(builder);
+    }
+
+    /** Returns the internal side of {@link Fanout#children()}. */
+    public static ParkedOperations of(Children<?> children) {
+        return (ParkedOperations) children;
+    }
+
+    /** Returns the internal side of {@link Fanout#inspect()}. */
+    public static Diagnostics of(Inspector inspector) {
+        return (Diagnostics) inspector;
+    }
+
+    /** Returns an empty set of filters. Its class shares the package-private JSON reader of {@code Filter}. */
+    public static <V> FilterSet<V> newFilterSet() {
+        return Objects.requireNonNull(bridge).newFilterSet();
     }
 
     /** Returns the internal side of an engine. Use {@link #find} where a mock must be tolerated. */

@@ -5,8 +5,8 @@ import dev.fanout.Status.Problem;
 import dev.fanout.internal.store.Gains;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Layout.Rebuilding;
-import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.RemedyTemplate;
+import dev.fanout.internal.store.Storage;
 
 /**
  * Reports a derived store that a rebuild filled without events that it may need. The subject is the store's

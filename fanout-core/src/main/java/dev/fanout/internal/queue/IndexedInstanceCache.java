@@ -3,8 +3,9 @@ package dev.fanout.internal.queue;
 
 import dev.fanout.Codec;
 import dev.fanout.Event;
-import dev.fanout.FilterIndex;
 import dev.fanout.Payload;
+import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.FilterSet;
 import dev.fanout.internal.store.Queues;
 import dev.fanout.internal.store.Queues.Subscription;
 import java.util.Collection;
@@ -36,7 +37,7 @@ public final class IndexedInstanceCache {
     private final Codec codec;
 
     private final Map<Long, CachedInstance> all = new HashMap<>();
-    private final Map<String, FilterIndex<CachedInstance>> tenants = new HashMap<>();
+    private final Map<String, FilterSet<CachedInstance>> tenants = new HashMap<>();
     private final Map<String, Set<CachedInstance>> allOfTenant = new HashMap<>();
     private final Map<Long, String> unregistered = new HashMap<>();
     private final HangingFilterCallLimiter hangingCallLimiter = new HangingFilterCallLimiter();
@@ -102,7 +103,8 @@ public final class IndexedInstanceCache {
         allOfTenant
                 .computeIfAbsent(stored.tenant(), tenant -> new LinkedHashSet<>(2))
                 .add(one);
-        tenants.computeIfAbsent(stored.tenant(), tenant -> new FilterIndex<>()).put(one, one.filter());
+        tenants.computeIfAbsent(stored.tenant(), tenant -> EngineAccess.newFilterSet())
+                .put(one, one.filter());
     }
 
     /**
@@ -125,7 +127,7 @@ public final class IndexedInstanceCache {
     private void remove(Subscription stored) {
         unregistered.remove(stored.no());
         CachedInstance before = all.remove(stored.no());
-        FilterIndex<CachedInstance> index = tenants.get(stored.tenant());
+        FilterSet<CachedInstance> index = tenants.get(stored.tenant());
         if (before != null && index != null) {
             index.remove(before);
             allOfTenant.computeIfPresent(
@@ -143,7 +145,7 @@ public final class IndexedInstanceCache {
 
     /** Returns the tenant's instances whose declarative filter accepts an event. Calls no filter functions. */
     synchronized Collection<CachedInstance> matching(Event event) {
-        FilterIndex<CachedInstance> index = tenants.get(event.entity().tenant());
+        FilterSet<CachedInstance> index = tenants.get(event.entity().tenant());
         return index == null ? List.of() : index.passing(event);
     }
 

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.store;
 
-import dev.fanout.Inspector.DocumentFailure;
 import dev.fanout.Inspector.DocumentRefresh;
 import dev.fanout.Inspector.DocumentStatus;
-import dev.fanout.Inspector.DocumentWatch;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

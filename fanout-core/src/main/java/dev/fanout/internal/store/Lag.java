@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.store;
 
-import dev.fanout.Inspector.TableSize;
 import dev.fanout.Status;
 import dev.fanout.internal.store.Cursors.Cursor;
 import java.time.Duration;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.store;
 
-import dev.fanout.Children.ParkedCause;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
 import dev.fanout.internal.store.Layout.Attachment;

@@ -2,9 +2,11 @@
 package dev.fanout.cli;
 
 import dev.fanout.FanoutException;
-import dev.fanout.Inspector.TableSize;
 import dev.fanout.Status;
+import dev.fanout.internal.store.TableSize;
 import dev.fanout.postgres.Doctor;
+import dev.fanout.postgres.internal.doctor.DiskReport;
+import dev.fanout.postgres.internal.doctor.DiskReport.DiskUse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -56,10 +58,10 @@ final class DoctorCommand implements Action {
         if (lines.isEmpty()) {
             lines.add("OK: no faults in " + session.target());
         }
-        Doctor.DiskUse disk = new Doctor.DiskUse(List.of(), Optional.empty());
+        DiskUse disk = new DiskUse(List.of(), Optional.empty());
         lines.add("");
         try {
-            disk = doctor.diskUse();
+            disk = DiskReport.read(session.dataSource(), session.schema());
             lines.addAll(describe(disk));
         } catch (FanoutException unreadable) {
             lines.add("The table sizes are not available: " + firstLine(unreadable));
@@ -119,7 +121,7 @@ final class DoctorCommand implements Action {
                 finding.advice());
     }
 
-    private static List<String> describe(Doctor.DiskUse disk) {
+    private static List<String> describe(DiskUse disk) {
         Table table = new Table("TABLE", "SIZE", "GROWTH PER DAY");
         for (TableSize size : disk.tables()) {
             table.add(

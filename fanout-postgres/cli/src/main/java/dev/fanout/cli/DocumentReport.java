@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.cli;
 
-import dev.fanout.Inspector.DocumentFailure;
 import dev.fanout.Inspector.DocumentRefresh;
 import dev.fanout.Inspector.DocumentStatus;
-import dev.fanout.Inspector.DocumentWatch;
+import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.store.DocumentFailure;
+import dev.fanout.internal.store.DocumentWatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,8 +31,10 @@ final class DocumentReport {
 
     static void show(Session session, DocumentStatus status, int limit) {
         List<DocumentRefresh> refreshes = session.fanout().inspect().documentRefreshes(status.name(), limit);
-        List<DocumentFailure> failures = session.fanout().inspect().documentFailures(status.name(), limit);
-        List<DocumentWatch> watches = session.fanout().inspect().documentWatches(status.name());
+        List<DocumentFailure> failures =
+                EngineAccess.of(session.fanout().inspect()).documentFailures(status.name(), limit);
+        List<DocumentWatch> watches =
+                EngineAccess.of(session.fanout().inspect()).documentWatches(status.name());
         boolean truncated = status.refreshes() > limit || status.failing() > limit;
         List<String> lines = summary(List.of(status));
         lines.add("");

@@ -5,7 +5,10 @@ import dev.fanout.Children;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.ParkedEntity;
+import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.ParkedOperations.ParkedPage;
 import dev.fanout.internal.problem.DiscardRefusals;
+import dev.fanout.internal.store.ParkedCause;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +57,7 @@ final class ParkedCommands {
                 parked.waiting());
     }
 
-    private static Map<String, Object> json(String child, Children.ParkedCause group) {
+    private static Map<String, Object> json(String child, ParkedCause group) {
         return Json.object(
                 "child",
                 child,
@@ -129,7 +132,7 @@ final class ParkedCommands {
             validate();
             List<Map<String, Object>> causes = new ArrayList<>();
             List<String> lines = instance == null ? causes(session, causes) : new ArrayList<>();
-            Children.ParkedPage page = page(session);
+            ParkedPage page = page(session);
             if (child != null && !page.entities().isEmpty()) {
                 describe(session, child, page, lines);
             } else if (!causes.isEmpty() && child == null) {
@@ -161,7 +164,8 @@ final class ParkedCommands {
         private List<String> causes(Session session, List<Map<String, Object>> json) {
             Table table = new Table("CHILD", "KEY", "ENTITIES", "SINCE", "CAUSE");
             for (String name : child == null ? session.attached() : List.of(child)) {
-                for (Children.ParkedCause group : session.fanout().children().parkedCauses(name, CAUSES)) {
+                for (ParkedCause group :
+                        EngineAccess.of(session.fanout().children()).parkedCauses(name, CAUSES)) {
                     table.add(name, group.key(), group.entities(), group.oldest(), Text.summary(group.example(), 200));
                     json.add(json(name, group));
                 }
@@ -169,13 +173,13 @@ final class ParkedCommands {
             return table.linesOr("Nothing is parked.");
         }
 
-        private Children.ParkedPage page(Session session) {
+        private ParkedPage page(Session session) {
             if (child == null) {
-                return new Children.ParkedPage(List.of(), Optional.empty());
+                return new ParkedPage(List.of(), Optional.empty());
             }
             return instance == null
-                    ? session.fanout().children().parkedPage(child, cause, from, limit)
-                    : new Children.ParkedPage(
+                    ? EngineAccess.of(session.fanout().children()).parkedPage(child, cause, from, limit)
+                    : new ParkedPage(
                             session.fanout()
                                     .queue(child)
                                     .parked(tenant.orDefault(), instance)
@@ -183,7 +187,7 @@ final class ParkedCommands {
                             Optional.empty());
         }
 
-        private void describe(Session session, String name, Children.ParkedPage page, List<String> lines) {
+        private void describe(Session session, String name, ParkedPage page, List<String> lines) {
             Table table = new Table(
                     "TENANT", "TYPE", "ID", "VERSION", "EVENTS", "PARKED AT", "ATTEMPTS", "LAST TRIED", "CAUSE");
             for (ParkedEntity parked : page.entities()) {

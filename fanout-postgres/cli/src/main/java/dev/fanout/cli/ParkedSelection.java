@@ -6,6 +6,8 @@ import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntities;
 import dev.fanout.ParkedEntity;
 import dev.fanout.internal.bridge.DeliveryTrace;
+import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.ParkedOperations.ParkedReview;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
@@ -88,7 +90,7 @@ final class ParkedSelection {
         if (ofInstance.isPresent()) {
             return ofInstance.get().requeue();
         }
-        return cause != null ? children.requeueByCause(child, cause) : children.requeue(child);
+        return cause != null ? EngineAccess.of(children).requeueByCause(child, cause) : children.requeue(child);
     }
 
     /**
@@ -114,7 +116,7 @@ final class ParkedSelection {
                     () -> ofInstance.get().discardReviewed(parked) ? OptionalLong.of(1) : OptionalLong.empty());
         }
         Children<?> children = session.fanout().children();
-        Children.ParkedReview review = children.reviewParked(child, cause, entity);
+        ParkedReview review = EngineAccess.of(children).reviewParked(child, cause, entity);
         if (entity != null && review.entities() == 0) {
             throw notParked(session, child, entity);
         }
@@ -123,7 +125,7 @@ final class ParkedSelection {
                 : Text.entities(review.entities()) + (cause == null ? "" : " with cause " + cause);
         return new ReviewedDiscard(
                 events(review.events()) + " of " + owners,
-                () -> children.discardReviewed(child, cause, entity, review.token()));
+                () -> EngineAccess.of(children).discardReviewed(child, cause, entity, review.token()));
     }
 
     private static String events(long number) {

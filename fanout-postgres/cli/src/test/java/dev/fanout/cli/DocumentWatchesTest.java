@@ -8,6 +8,7 @@ import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.documents.DocumentStream;
 import dev.fanout.documents.Documents;
+import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -115,7 +116,7 @@ class DocumentWatchesTest {
             execute(index);
             execute("insert into product values (2, 1)");
             eventually(() -> documents.state().documents() == 2
-                    && node.inspect()
+                    && EngineAccess.of(node.inspect())
                             .documentWatches("product")
                             .get(0)
                             .missingIndexes()

@@ -10,7 +10,10 @@ import dev.fanout.RateLimits;
 import dev.fanout.Rebuild;
 import dev.fanout.Status;
 import dev.fanout.internal.bridge.DeliveryTrace;
+import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.ParkedOperations.ParkedPage;
 import dev.fanout.internal.store.FailureFacts;
+import dev.fanout.internal.store.ParkedCause;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -144,8 +147,8 @@ final class ChildPage {
         String cause = exchange.optional("cause");
         String from = exchange.optional("from");
         model.with("until", exchange.readUntil());
-        Children.ParkedPage page = children.parkedPage(name, cause.isEmpty() ? null : cause, from, PAGE_SIZE);
-        List<Children.ParkedCause> causes = children.parkedCauses(name, MAX_CAUSES + 1);
+        ParkedPage page = EngineAccess.of(children).parkedPage(name, cause.isEmpty() ? null : cause, from, PAGE_SIZE);
+        List<ParkedCause> causes = EngineAccess.of(children).parkedCauses(name, MAX_CAUSES + 1);
         model.withList(
                         "causes",
                         causes.stream().limit(MAX_CAUSES).map(this::cause).toList())
@@ -181,7 +184,7 @@ final class ChildPage {
         return exchange.url("/child", "name", name, "cause", cause, "from", from) + "#parked";
     }
 
-    private Model cause(Children.ParkedCause cause) {
+    private Model cause(ParkedCause cause) {
         String[] target = {"child", name, "scope", "cause", "cause", cause.key()};
         return new Model()
                 .with("key", cause.key())

@@ -3,11 +3,12 @@ package dev.fanout.console;
 
 import dev.fanout.Children;
 import dev.fanout.Inspector;
-import dev.fanout.Inspector.DocumentFailure;
 import dev.fanout.Inspector.DocumentRefresh;
 import dev.fanout.Inspector.DocumentStatus;
-import dev.fanout.Inspector.DocumentWatch;
 import dev.fanout.Status;
+import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.store.DocumentFailure;
+import dev.fanout.internal.store.DocumentWatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -104,7 +105,7 @@ final class DocumentPages {
     private Page page() {
         String name = status.name();
         Inspector inspector = exchange.fanout().inspect();
-        List<DocumentWatch> watches = inspector.documentWatches(name);
+        List<DocumentWatch> watches = EngineAccess.of(inspector).documentWatches(name);
         Model model = summary()
                 .withList(
                         "problems",
@@ -119,7 +120,7 @@ final class DocumentPages {
                                 .toList())
                 .withList(
                         "failures",
-                        inspector.documentFailures(name, MAX_ROWS).stream()
+                        EngineAccess.of(inspector).documentFailures(name, MAX_ROWS).stream()
                                 .map(this::row)
                                 .toList())
                 .withList("watches", watches.stream().map(this::row).toList())

@@ -4,6 +4,8 @@ package dev.fanout.console;
 import dev.fanout.FanoutException;
 import dev.fanout.Inspector;
 import dev.fanout.Status;
+import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.store.TableSize;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -124,25 +126,23 @@ final class OverviewPage {
     }
 
     private void addTableSizes(Model model) {
-        List<Inspector.TableSize> sizes = tableSizes();
+        List<TableSize> sizes = tableSizes();
         model.with(
                         "diskTotal",
-                        Formats.bytes(sizes.stream()
-                                .mapToLong(Inspector.TableSize::bytes)
-                                .sum()))
+                        Formats.bytes(sizes.stream().mapToLong(TableSize::bytes).sum()))
                 .withList("tables", sizes.stream().map(OverviewPage::tableRow).toList());
     }
 
     /** A locked table must not hide the rest of the page. */
-    private List<Inspector.TableSize> tableSizes() {
+    private List<TableSize> tableSizes() {
         try {
-            return exchange.fanout().inspect().tableSizes();
+            return EngineAccess.of(exchange.fanout().inspect()).tableSizes();
         } catch (FanoutException unreadable) {
             return List.of();
         }
     }
 
-    private static Model tableRow(Inspector.TableSize size) {
+    private static Model tableRow(TableSize size) {
         return new Model()
                 .with("table", size.table())
                 .with("bytes", Formats.bytes(size.bytes()))

@@ -3,6 +3,8 @@ package dev.fanout.console;
 
 import dev.fanout.Children;
 import dev.fanout.EntityRef;
+import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.ParkedOperations.ParkedReview;
 import java.time.Instant;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -37,16 +39,18 @@ final class ParkedActions {
             if (entity != null) {
                 return children.requeue(child, entity) ? 1L : 0L;
             } else if (until != null) {
-                return children.requeueUntil(child, cause, until);
+                return EngineAccess.of(children).requeueUntil(child, cause, until);
             }
-            return cause == null ? children.requeue(child) : children.requeueByCause(child, cause);
+            return cause == null
+                    ? children.requeue(child)
+                    : EngineAccess.of(children).requeueByCause(child, cause);
         });
     }
 
     /** The confirmation page passes on the token of the events that it counted. */
     Action discard() {
         if (!exchange.confirmed()) {
-            Children.ParkedReview review = children.reviewParked(child, cause, entity);
+            ParkedReview review = EngineAccess.of(children).reviewParked(child, cause, entity);
             return action(review.entities() == 0 ? null : confirmation(review), Result.DISCARDED, () -> 0L);
         }
         String token = exchange.optional("review");
@@ -56,7 +60,9 @@ final class ParkedActions {
         return action(
                 null,
                 Result.DISCARDED,
-                () -> children.discardReviewed(child, cause, entity, token).orElseThrow(this::changed));
+                () -> EngineAccess.of(children)
+                        .discardReviewed(child, cause, entity, token)
+                        .orElseThrow(this::changed));
     }
 
     private Refusal changed() {
@@ -67,7 +73,7 @@ final class ParkedActions {
                         + " and pause " + child + " first if they keep changing.");
     }
 
-    private Page confirmation(Children.ParkedReview review) {
+    private Page confirmation(ParkedReview review) {
         String owners = entity != null
                 ? "the entity " + entity
                 : Formats.entities(review.entities()) + (cause == null ? "" : " with a cause like the one below");
@@ -101,7 +107,7 @@ final class ParkedActions {
     }
 
     private String example(String key) {
-        return children.parkedPage(child, key, "", 1).entities().stream()
+        return EngineAccess.of(children).parkedPage(child, key, "", 1).entities().stream()
                 .map(parked -> parked.cause())
                 .findFirst()
                 .orElse("");

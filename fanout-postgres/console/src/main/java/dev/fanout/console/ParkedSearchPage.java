@@ -4,6 +4,8 @@ package dev.fanout.console;
 import dev.fanout.Children;
 import dev.fanout.Inspector;
 import dev.fanout.ParkedEntity;
+import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.ParkedOperations.ParkedPage;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -68,8 +70,8 @@ final class ParkedSearchPage {
             }
             int room = PAGE_SIZE - rows.size();
             String from = name.equals(at) ? exchange.optional("from") : "";
-            Children.ParkedPage page =
-                    exchange.fanout().children().searchParked(name, tenant, id, cause, from, Math.max(1, room));
+            ParkedPage page = EngineAccess.of(exchange.fanout().children())
+                    .searchParked(name, tenant, id, cause, from, Math.max(1, room));
             if (room == 0 && !page.entities().isEmpty()) {
                 return url(name, "");
             }

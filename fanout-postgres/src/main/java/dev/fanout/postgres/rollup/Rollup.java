@@ -8,6 +8,8 @@ import dev.fanout.Outcome;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
 import dev.fanout.postgres.internal.jdbc.Statements;
+import dev.fanout.postgres.rollup.internal.Changes;
+import dev.fanout.postgres.rollup.internal.Share;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collections;

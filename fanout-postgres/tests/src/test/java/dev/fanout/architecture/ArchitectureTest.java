@@ -27,12 +27,16 @@ import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.Store;
 import dev.fanout.internal.bridge.CallThread;
+import dev.fanout.internal.bridge.Diagnostics;
 import dev.fanout.internal.bridge.FanoutThread;
 import dev.fanout.internal.json.Codecs;
+import dev.fanout.internal.store.DocumentFailure;
 import dev.fanout.internal.store.DocumentOperations;
+import dev.fanout.internal.store.DocumentWatch;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.Doctor;
 import dev.fanout.postgres.PostgresStore;
+import dev.fanout.postgres.internal.platform.SystemPlatform;
 import java.time.Clock;
 import java.util.Arrays;
 import java.util.Calendar;
@@ -67,6 +71,10 @@ class ArchitectureTest {
     /** Its static factories are the only other way from the API into the engine. */
     private static final DescribedPredicate<JavaClass> CODEC = belongToAnyOf(Codec.class);
 
+    /** It needs the package-private parts of a filter, and the engine reaches it through the bridge. */
+    private static final DescribedPredicate<JavaClass> FILTER_INDEX =
+            nameMatching("dev\\.fanout\\.FilterIndex.*").forSubtype();
+
     @ArchTest
     static final ArchRule codec_reaches_the_json_package_only = noClasses()
             .that(CODEC)
@@ -93,7 +101,12 @@ class ArchitectureTest {
     static final ArchRule the_engine_names_no_document_class = noClasses()
             .that(resideInAnyPackage("dev.fanout.internal..")
                     .and(not(resideInAPackage("dev.fanout.internal.admin")))
-                    .and(not(belongToAnyOf(DocumentOperations.class, Storage.class))))
+                    .and(not(belongToAnyOf(
+                            DocumentOperations.class,
+                            DocumentWatch.class,
+                            DocumentFailure.class,
+                            Diagnostics.class,
+                            Storage.class))))
             .should()
             .haveNameMatching(DOCUMENT_CLASS)
             .orShould()
@@ -180,8 +193,9 @@ class ArchitectureTest {
             .that()
             .resideOutsideOfPackage("dev.fanout.postgres..")
             .should()
-            .dependOnClassesThat()
-            .resideInAPackage("dev.fanout.postgres.internal..");
+            // The memory store runs on the same threads.
+            .dependOnClassesThat(
+                    resideInAPackage("dev.fanout.postgres.internal..").and(not(belongToAnyOf(SystemPlatform.class))));
 
     @ArchTest
     static final ArchRule the_insides_of_the_testkit_are_its_own = noClasses()
@@ -196,7 +210,8 @@ class ArchitectureTest {
             .that(resideInAPackage("dev.fanout")
                     .and(not(isFanout()))
                     .and(not(CODEC))
-                    .and(not(belongToAnyOf(Store.class))))
+                    .and(not(belongToAnyOf(Store.class)))
+                    .and(not(FILTER_INDEX)))
             .should()
             .dependOnClassesThat(resideInAPackage("dev.fanout..").and(not(resideInAPackage("dev.fanout"))));
 
@@ -261,6 +276,7 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule store_packages_use_earlier_packages_only = ordered(
             "dev.fanout.postgres.internal",
+            "platform",
             "jdbc",
             "topology",
             "schema",
@@ -331,7 +347,9 @@ class ArchitectureTest {
 
         @Override
         public SliceIdentifier getIdentifierOf(JavaClass one) {
-            return FRONT.test(one) ? SliceIdentifier.ignore() : SliceIdentifier.of(one.getPackageName());
+            return FRONT.test(one) || FILTER_INDEX.test(one)
+                    ? SliceIdentifier.ignore()
+                    : SliceIdentifier.of(one.getPackageName().replace(".rollup.internal", ".rollup"));
         }
 
         @Override

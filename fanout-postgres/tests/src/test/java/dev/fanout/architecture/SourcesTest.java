@@ -87,7 +87,7 @@ class SourcesTest {
     @Test
     void the_outer_modules_use_only_the_internal_classes_that_the_code_map_names() {
         assertThat(foreignInternals("fanout-postgres/cli", "fanout-postgres/console"))
-                .isEmpty();
+                .containsOnly("dev.fanout.postgres.internal.doctor.DiskReport");
         assertThat(foreignInternals("fanout-core/sinks")).containsOnly("dev.fanout.internal.failure.FailurePolicy");
         assertThat(foreignInternals("fanout-postgres/spring-boot-starter"))
                 .filteredOn(name -> !name.startsWith("dev.fanout.spring."))

@@ -4,7 +4,7 @@ package dev.fanout.testkit.memory;
 import dev.fanout.FanoutException;
 
 /** Thrown when transactions wait for each other's locks in a cycle. The caller must roll back this transaction. */
-public final class DeadlockException extends FanoutException {
+final class DeadlockException extends FanoutException {
 
     private static final long serialVersionUID = 1L;
 

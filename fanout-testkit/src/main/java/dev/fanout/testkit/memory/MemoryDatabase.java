@@ -33,7 +33,7 @@ import java.util.stream.Stream;
  *
  * <p>Tests can inject faults: crashes that lose the latest asynchronous commits ({@link #crash}), lost commit responses
  * ({@link #commits}), lost, delayed or duplicated notifications ({@link #notifications}), and clock jumps ({@link
- * SteppingClock}).
+ * #create(Clock)}).
  *
  * <p>A transaction buffers its writes until it commits, and row locks exclude other writers, so the tables contain only
  * committed data. This object's monitor guards all state. This class is thread-safe.
@@ -108,7 +108,9 @@ public final class MemoryDatabase {
      *
      * @param platform time, threads and randomness for the node; closing the store leaves it running
      * @return the store
+     * @hidden
      */
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
     public MemoryStore connect(Platform platform) {
         return MemoryStore.onPlatform(this, platform);
     }
@@ -123,7 +125,7 @@ public final class MemoryDatabase {
     }
 
     /**
-     * Begins a transaction that throws {@link WouldBlockException} instead of blocking on a lock. Use it to interleave
+     * Begins a transaction that throws a {@code FanoutException} instead of blocking on a lock. Use it to interleave
      * several transactions on a single thread. The failed append can be retried.
      *
      * @return the transaction
@@ -333,7 +335,9 @@ public final class MemoryDatabase {
      * @param partition the partition
      * @param from the first position to delete
      * @param to the end position, exclusive
+     * @hidden
      */
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
     public synchronized void removeRecords(StreamPartition partition, long from, long to) {
         log.remove(partition, from, to);
         undoLog.commit();
@@ -346,7 +350,9 @@ public final class MemoryDatabase {
      * @param partition the partition
      * @param to the end position, exclusive
      * @param by the duration to subtract from their timestamps
+     * @hidden
      */
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
     public synchronized void ageRecords(StreamPartition partition, long to, Duration by) {
         log.age(partition, to, by);
         undoLog.commit();

@@ -2,7 +2,6 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.HistoryPolicy;
-import dev.fanout.Inspector.TableSize;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.Status;
@@ -19,6 +18,7 @@ import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Layout.Stream;
 import dev.fanout.internal.store.Leases.Node;
 import dev.fanout.internal.store.StreamPartition;
+import dev.fanout.internal.store.TableSize;
 import dev.fanout.testkit.memory.LogTable.LogRow;
 import dev.fanout.testkit.memory.RebuildTable.RebuildRow;
 import java.time.Duration;

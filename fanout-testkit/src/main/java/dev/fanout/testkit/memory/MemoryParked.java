@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.Children.ParkedCause;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Parked;
+import dev.fanout.internal.store.ParkedCause;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

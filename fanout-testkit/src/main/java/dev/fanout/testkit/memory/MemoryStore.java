@@ -11,7 +11,7 @@ import dev.fanout.internal.store.Lifecycle;
 import dev.fanout.internal.store.Lifecycle.AddedRoute;
 import dev.fanout.internal.store.Platform;
 import dev.fanout.internal.store.Storage;
-import dev.fanout.postgres.SystemPlatform;
+import dev.fanout.postgres.internal.platform.SystemPlatform;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -146,6 +146,7 @@ public final class MemoryStore extends Store<MemoryTransaction> {
 
     /** @hidden */
     @Override
+    @SuppressWarnings("InvalidBlockTag") // Javadoc knows @hidden
     protected Storage<MemoryTransaction> storage() {
         return storage;
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.Children.ParkedCause;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
 import dev.fanout.internal.store.AttemptLimit;
@@ -19,6 +18,7 @@ import dev.fanout.internal.store.Parked.Position;
 import dev.fanout.internal.store.Parked.Request;
 import dev.fanout.internal.store.Parked.Selected;
 import dev.fanout.internal.store.Parked.Waiting;
+import dev.fanout.internal.store.ParkedCause;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;

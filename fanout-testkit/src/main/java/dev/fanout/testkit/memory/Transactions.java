@@ -2,6 +2,7 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.FanoutException;
+import dev.fanout.testkit.internal.WouldBlockException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

@@ -2,7 +2,6 @@
 package dev.fanout.postgres.internal.cluster;
 
 import dev.fanout.Rebuild;
-import dev.fanout.StreamSpec.Partitioner;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Leases.Asked;
 import dev.fanout.internal.store.Leases.Held;
@@ -10,6 +9,7 @@ import dev.fanout.internal.store.Leases.Incarnation;
 import dev.fanout.internal.store.Leases.Node;
 import dev.fanout.internal.store.Leases.Survey;
 import dev.fanout.internal.store.StreamPartition;
+import dev.fanout.postgres.internal.topology.LayoutRegistry;
 import dev.fanout.postgres.internal.topology.PartitionSets;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -183,7 +183,7 @@ final class ClusterSurveyRowMapper {
                 names(row),
                 row.getInt("partition"),
                 row.getInt("target"),
-                Partitioner.ofStored(row.getString("epoch")),
+                LayoutRegistry.partitioner(row.getString("epoch")),
                 Duration.of(row.getLong("value"), ChronoUnit.MICROS));
     }
 

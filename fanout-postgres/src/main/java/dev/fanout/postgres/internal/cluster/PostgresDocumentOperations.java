@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cluster;
 
-import dev.fanout.Inspector.DocumentFailure;
 import dev.fanout.Inspector.DocumentRefresh;
 import dev.fanout.Inspector.DocumentStatus;
-import dev.fanout.Inspector.DocumentWatch;
 import dev.fanout.StartRefusedException;
+import dev.fanout.internal.store.DocumentFailure;
 import dev.fanout.internal.store.DocumentOperations;
+import dev.fanout.internal.store.DocumentWatch;
 import dev.fanout.internal.store.History;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.MultiResults;

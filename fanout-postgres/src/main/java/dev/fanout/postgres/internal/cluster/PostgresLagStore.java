@@ -2,7 +2,6 @@
 package dev.fanout.postgres.internal.cluster;
 
 import dev.fanout.EntityRef;
-import dev.fanout.Inspector.TableSize;
 import dev.fanout.Status;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.problem.RebuildProblems;
@@ -10,6 +9,7 @@ import dev.fanout.internal.problem.TimerProblems;
 import dev.fanout.internal.store.Cursors.Cursor;
 import dev.fanout.internal.store.Lag;
 import dev.fanout.internal.store.RemedyTemplate;
+import dev.fanout.internal.store.TableSize;
 import dev.fanout.postgres.internal.audit.AuditRows;
 import dev.fanout.postgres.internal.jdbc.CounterColumns;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;

@@ -8,8 +8,6 @@ import dev.fanout.Status.Problem;
 import dev.fanout.Work;
 import dev.fanout.internal.bridge.DeliveryTransaction;
 import dev.fanout.internal.bridge.SharedTransaction;
-import dev.fanout.internal.store.Causes;
-import dev.fanout.internal.store.Appends;
 import dev.fanout.internal.store.Cursors;
 import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.GateCommits;

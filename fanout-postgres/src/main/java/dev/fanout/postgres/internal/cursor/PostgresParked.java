@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cursor;
 
-import dev.fanout.Children.ParkedCause;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Parked;
+import dev.fanout.internal.store.ParkedCause;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.doctor;
 
-import dev.fanout.Inspector.TableSize;
-import dev.fanout.postgres.Doctor.DiskUse;
+import dev.fanout.internal.store.TableSize;
 import dev.fanout.postgres.internal.cluster.PostgresLagStore;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
@@ -19,6 +18,25 @@ public final class DiskReport {
     private static final long MIN_HISTORY_BYTES = 8L << 20;
 
     private DiskReport() {}
+
+    /**
+     * The disk use of a store. A large history is no fault, so the advice is not a finding of the doctor.
+     *
+     * @param tables the tables, largest first
+     * @param suggestion advice to set a history policy, if the history takes at least half of the space and 8 MiB
+     */
+    public record DiskUse(List<TableSize> tables, Optional<String> suggestion) {
+
+        /** Copies the list. */
+        public DiskUse {
+            tables = List.copyOf(tables);
+        }
+    }
+
+    /** Reads with the doctor's default timeout. Throws a {@code FanoutException} if the schema is absent, older or locked. */
+    public static DiskUse read(DataSource dataSource, String schema) {
+        return read(dataSource, new SchemaName(schema), Limits.DEFAULT_TIMEOUT);
+    }
 
     public static DiskUse read(DataSource dataSource, SchemaName schema, Duration timeout) {
         try {

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
-import dev.fanout.postgres.rollup.Changes.Difference;
-import dev.fanout.postgres.rollup.Changes.Group;
+import dev.fanout.postgres.rollup.internal.Changes;
+import dev.fanout.postgres.rollup.internal.Changes.Difference;
+import dev.fanout.postgres.rollup.internal.Changes.Group;
+import dev.fanout.postgres.rollup.internal.Share;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

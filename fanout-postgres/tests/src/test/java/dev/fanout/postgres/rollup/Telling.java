@@ -3,7 +3,7 @@ package dev.fanout.postgres.rollup;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
-import dev.fanout.postgres.rollup.Changes.Group;
+import dev.fanout.postgres.rollup.internal.Changes.Group;
 import dev.fanout.testkit.Events;
 import java.math.BigDecimal;
 import java.util.ArrayList;

@@ -4,7 +4,6 @@ package dev.fanout.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.fanout.Children.ParkedCause;
 import dev.fanout.ParkedEntity;
 import dev.fanout.internal.store.Cursors.Blocked;
 import dev.fanout.internal.store.Cursors.Checkpoint;
@@ -20,6 +19,7 @@ import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Parked.Action;
 import dev.fanout.internal.store.Parked.Position;
 import dev.fanout.internal.store.Parked.Request;
+import dev.fanout.internal.store.ParkedCause;
 import dev.fanout.internal.store.StaleStateException;
 import dev.fanout.internal.store.Storage;
 import java.time.Duration;
@@ -362,7 +362,7 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
         assertThat(store.eventAttempts().count(child("search"), request.entityNo()))
                 .hasValueSatisfying(count -> {
                     assertThat(count.version()).isEqualTo(listed(0).version());
-                    assertThat(count.attempts()).isEqualTo(listed(0).attempts());
+                    assertThat(count.failures()).isEqualTo(listed(0).attempts());
                 });
         assertThat(store.eventAttempts().count(child("table"), request.entityNo()))
                 .isEmpty();

@@ -7,6 +7,7 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Queue;
 import dev.fanout.Status.Problem;
+import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.net.ConnectException;
@@ -102,7 +103,7 @@ final class RetryScheduleWorkload implements FeatureWorkload {
                 queue.parked(instance.tenant(), instance.id()).requeueUntil(until);
             }
         } else if (context.random().nextBoolean()) {
-            api().fanout().children().requeueUntil(child, null, until);
+            EngineAccess.of(api().fanout().children()).requeueUntil(child, null, until);
         } else {
             review(child);
         }
@@ -112,11 +113,13 @@ final class RetryScheduleWorkload implements FeatureWorkload {
     private void review(String child) {
         AttachmentModel attached = context.model().current(child);
         long begun = context.now();
-        String token = api().fanout().children().reviewParked(child, null, null).token();
+        String token = EngineAccess.of(api().fanout().children())
+                .reviewParked(child, null, null)
+                .token();
         // after a stall, the model no longer shows what was reviewed
         if (attached != null && context.now() == begun) {
             attached.allowDiscard(Optional.empty());
-            later(() -> api().fanout().children().discardReviewed(child, null, null, token));
+            later(() -> EngineAccess.of(api().fanout().children()).discardReviewed(child, null, null, token));
         }
     }
 

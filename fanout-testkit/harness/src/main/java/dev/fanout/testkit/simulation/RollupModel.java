@@ -3,10 +3,10 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
-import dev.fanout.postgres.rollup.Changes;
 import dev.fanout.postgres.rollup.Contribution;
 import dev.fanout.postgres.rollup.Contribution.Member;
-import dev.fanout.postgres.rollup.Share;
+import dev.fanout.postgres.rollup.internal.Changes;
+import dev.fanout.postgres.rollup.internal.Share;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.math.BigDecimal;
 import java.util.Collection;

@@ -16,7 +16,7 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Settings;
-import dev.fanout.postgres.SystemPlatform;
+import dev.fanout.postgres.internal.platform.SystemPlatform;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;

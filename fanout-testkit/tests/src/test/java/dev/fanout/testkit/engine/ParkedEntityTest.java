@@ -8,6 +8,7 @@ import dev.fanout.Appended;
 import dev.fanout.Applied;
 import dev.fanout.Outcome;
 import dev.fanout.ParkedEntity;
+import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
@@ -28,16 +29,18 @@ class ParkedEntityTest extends FailingScene {
     void a_reviewed_discard_covers_nothing_that_is_parked_later() {
         start(this::plain);
         park("e3");
-        var review = fanout.children().reviewParked("search", null, null);
+        var review = EngineAccess.of(fanout.children()).reviewParked("search", null, null);
         time.pass(Duration.ofSeconds(1));
         append("e3");
         time.pass(Duration.ofSeconds(1));
-        assertThat(fanout.children().searchParked("search", "", "E3", "", "", 9).entities())
+        assertThat(EngineAccess.of(fanout.children())
+                        .searchParked("search", "", "E3", "", "", 9)
+                        .entities())
                 .extracting(ParkedEntity::waiting)
                 .containsExactly(2L);
         broken.clear();
 
-        assertThat(fanout.children().discardReviewed("search", null, null, review.token()))
+        assertThat(EngineAccess.of(fanout.children()).discardReviewed("search", null, null, review.token()))
                 .hasValue(1);
         time.pass(Duration.ofSeconds(2));
 

@@ -19,6 +19,7 @@ import dev.fanout.internal.store.Outbox.Request;
 import dev.fanout.internal.store.Platform;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
+import dev.fanout.testkit.internal.WouldBlockException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

@@ -5,13 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.Children;
-import dev.fanout.Children.ParkedCause;
-import dev.fanout.Children.ParkedPage;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.ParkedEntity;
 import dev.fanout.Projection;
 import dev.fanout.UnknownChildException;
+import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.ParkedOperations.ParkedPage;
+import dev.fanout.internal.store.ParkedCause;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
@@ -44,28 +45,36 @@ class ParkedByCauseTest {
             yard.awaitParked(ids -> ids.size() == 9);
             Children<Connection> children = tool.children();
 
-            List<ParkedCause> causes = children.parkedCauses(CHILD, 10);
+            List<ParkedCause> causes = EngineAccess.of(children).parkedCauses(CHILD, 10);
             assertThat(causes).extracting(ParkedCause::entities).containsExactly(6L, 2L, 1L);
-            ParkedPage first = children.parkedPage(CHILD, causes.get(0).key(), "", 3);
-            ParkedPage last =
-                    children.parkedPage(CHILD, causes.get(0).key(), first.next().orElseThrow(), 3);
+            ParkedPage first =
+                    EngineAccess.of(children).parkedPage(CHILD, causes.get(0).key(), "", 3);
+            ParkedPage last = EngineAccess.of(children)
+                    .parkedPage(CHILD, causes.get(0).key(), first.next().orElseThrow(), 3);
             assertThat(last.next()).isEmpty();
-            List<ParkedEntity> all =
-                    children.parkedPage(CHILD, null, "", Integer.MAX_VALUE).entities();
+            List<ParkedEntity> all = EngineAccess.of(children)
+                    .parkedPage(CHILD, null, "", Integer.MAX_VALUE)
+                    .entities();
             assertThat(all).hasSize(9);
             assertThat(first.entities()).isEqualTo(all.subList(2, 5));
             assertThat(last.entities()).isEqualTo(all.subList(5, 8));
             assertThat(children.parked(CHILD, all.get(0).entity())).contains(all.get(0));
 
-            assertThatThrownBy(() -> children.parkedPage(CHILD, null, "1-2", 1))
+            assertThatThrownBy(() -> EngineAccess.of(children).parkedPage(CHILD, null, "1-2", 1))
                     .isInstanceOf(IllegalArgumentException.class);
-            assertThatThrownBy(() -> children.parkedCauses(CHILD, 0)).isInstanceOf(IllegalArgumentException.class);
-            assertThatThrownBy(() -> children.discardByCause(CHILD, "")).isInstanceOf(IllegalArgumentException.class);
+            assertThatThrownBy(() -> EngineAccess.of(children).parkedCauses(CHILD, 0))
+                    .isInstanceOf(IllegalArgumentException.class);
+            assertThatThrownBy(() -> EngineAccess.of(children).discardByCause(CHILD, ""))
+                    .isInstanceOf(IllegalArgumentException.class);
             assertThatThrownBy(() -> children.discard("missing")).isInstanceOf(UnknownChildException.class);
 
             fixed.set(true);
-            assertThat(children.requeueByCause(CHILD, causes.get(0).key())).isEqualTo(6);
-            assertThat(children.discardByCause(CHILD, causes.get(1).key())).isEqualTo(2);
+            assertThat(EngineAccess.of(children)
+                            .requeueByCause(CHILD, causes.get(0).key()))
+                    .isEqualTo(6);
+            assertThat(EngineAccess.of(children)
+                            .discardByCause(CHILD, causes.get(1).key()))
+                    .isEqualTo(2);
             yard.awaitParked(List.of("other-0")::equals);
             assertThat(children.discard(CHILD)).isEqualTo(1);
             yard.awaitParked(List::isEmpty);

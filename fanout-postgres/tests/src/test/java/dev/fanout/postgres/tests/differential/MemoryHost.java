@@ -3,9 +3,9 @@ package dev.fanout.postgres.tests.differential;
 
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
+import dev.fanout.testkit.internal.WouldBlockException;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
-import dev.fanout.testkit.memory.WouldBlockException;
 import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import java.util.Optional;

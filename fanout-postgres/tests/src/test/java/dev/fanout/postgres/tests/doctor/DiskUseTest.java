@@ -9,8 +9,9 @@ import static org.awaitility.Awaitility.await;
 import dev.fanout.Append;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutException;
-import dev.fanout.Inspector.TableSize;
-import dev.fanout.postgres.Doctor;
+import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.store.TableSize;
+import dev.fanout.postgres.internal.doctor.DiskReport;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -27,11 +28,11 @@ class DiskUseTest {
 
     @Test
     void a_growing_history_is_measured_and_gets_a_suggestion(TestDatabase database) throws Exception {
-        Doctor doctor = Doctor.of(database.dataSource(), "fanout");
         try (Fanout<Connection> fanout = Engines.on(database.pool(4)).build()) {
             fanout.start();
-            assertThat(doctor.diskUse().suggestion()).isEmpty();
-            assertThat(fanout.inspect().tableSizes())
+            assertThat(DiskReport.read(database.dataSource(), "fanout").suggestion())
+                    .isEmpty();
+            assertThat(EngineAccess.of(fanout.inspect()).tableSizes())
                     .isNotEmpty()
                     .allMatch(size -> size.bytesPerDay().isEmpty());
             await().atMost(Engines.PATIENCE)
@@ -47,17 +48,21 @@ class DiskUseTest {
                         tx -> fanout.append(tx, Append.to("asset", "1").eventJson("changed", payload)));
             }
 
-            TableSize largest = fanout.inspect().tableSizes().get(0);
+            TableSize largest = EngineAccess.of(fanout.inspect()).tableSizes().get(0);
             assertThat(largest.table()).isEqualTo("event");
             assertThat(largest.bytes()).isCloseTo(10_500_000, withinPercentage(20));
             assertThat(largest.bytesPerDay().orElseThrow()).isCloseTo(2 * largest.bytes(), withinPercentage(5));
-            assertThat(doctor.diskUse().suggestion().orElseThrow()).contains("assets", "'latest'");
+            assertThat(DiskReport.read(database.dataSource(), "fanout")
+                            .suggestion()
+                            .orElseThrow())
+                    .contains("assets", "'latest'");
 
             try (Connection other = database.dataSource().getConnection();
                     Statement statement = other.createStatement()) {
                 other.setAutoCommit(false);
                 statement.execute("lock table fanout.rollup_part");
-                assertThatThrownBy(() -> fanout.inspect().tableSizes()).isInstanceOf(FanoutException.class);
+                assertThatThrownBy(() -> EngineAccess.of(fanout.inspect()).tableSizes())
+                        .isInstanceOf(FanoutException.class);
             }
         }
     }

@@ -24,8 +24,9 @@ import dev.fanout.documents.DocumentStream;
 import dev.fanout.documents.Documents;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.AuditQuery;
-import dev.fanout.postgres.Doctor;
 import dev.fanout.postgres.PostgresStore;
+import dev.fanout.postgres.internal.doctor.DiskReport;
+import dev.fanout.postgres.internal.jdbc.SchemaName;
 import dev.fanout.postgres.tests.kit.Diary;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
@@ -128,7 +129,7 @@ class JtaTransactionTest {
             products.refresh();
             assertThat(products.failures(1)).isEmpty();
             readProducts(pool);
-            assertThat(Doctor.of(pool, "fanout").timeout(PATIENCE).diskUse().tables())
+            assertThat(DiskReport.read(pool, new SchemaName("fanout"), PATIENCE).tables())
                     .isNotEmpty();
 
             insertNote(pool);

@@ -7,9 +7,11 @@ import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.Outcome;
 import dev.fanout.Status.Problem;
+import dev.fanout.Store;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.AcceptedLosses;
 import dev.fanout.internal.store.RemedyTemplate;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
@@ -61,7 +63,7 @@ class ProblemDetailsTest {
                 .child("view", child -> child.of("shop").projection(event -> Outcome.applied()))
                 .build()) {
             fanout.start();
-            AcceptedLosses losses = store.acceptedLosses();
+            AcceptedLosses losses = Storage.of(store).acceptedLosses();
             Problem problem =
                     ProblemKind.EVENTS_NOT_ROUTED.problem("shop", "lacks the entity type 'order'", "Resolve it.");
             losses.reportUnrouted(problem, Set.of("order"));
@@ -70,7 +72,7 @@ class ProblemDetailsTest {
             assertThat(losses.reportUnrouted(problem, Set.of("order"))).containsExactly("customer");
             fanout.resolve("events_not_routed", "shop");
 
-            int stream = store.leases().survey().layout().stream("shop")
+            int stream = Storage.of(store).leases().survey().layout().stream("shop")
                     .orElseThrow()
                     .no();
             assertThat(List.of("customer", "order"))

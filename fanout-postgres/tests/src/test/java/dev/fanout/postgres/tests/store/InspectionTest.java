@@ -4,10 +4,10 @@ package dev.fanout.postgres.tests.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Fanout;
-import dev.fanout.Inspector.TableSize;
 import dev.fanout.internal.store.Lag;
 import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.Storage;
+import dev.fanout.internal.store.TableSize;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.internal.bridge.SharedTransaction;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.postgres.SystemPlatform;
 import dev.fanout.postgres.internal.cursor.PostgresCursors;
+import dev.fanout.postgres.internal.platform.SystemPlatform;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.lang.reflect.Proxy;

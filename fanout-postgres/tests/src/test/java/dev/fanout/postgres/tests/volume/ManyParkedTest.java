@@ -5,10 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Append;
 import dev.fanout.Children;
-import dev.fanout.Children.ParkedCause;
-import dev.fanout.Children.ParkedPage;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
+import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.ParkedOperations.ParkedPage;
+import dev.fanout.internal.store.ParkedCause;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -53,14 +54,20 @@ class ManyParkedTest {
 
             Runnable scan = () -> database.number(SCAN);
 
-            List<ParkedCause> causes = fast("groups", scan, () -> children.parkedCauses(Engines.CHILD, 50));
+            List<ParkedCause> causes =
+                    fast("groups", scan, () -> EngineAccess.of(children).parkedCauses(Engines.CHILD, 50));
             assertThat(causes).hasSize(20).allMatch(group -> group.entities() == 5_000);
-            ParkedPage first = fast("page", scan, () -> children.parkedPage(Engines.CHILD, null, "", 100));
+            ParkedPage first =
+                    fast("page", scan, () -> EngineAccess.of(children).parkedPage(Engines.CHILD, null, "", 100));
             ParkedPage ofGroup = fast(
                     "page of a group",
                     scan,
-                    () -> children.parkedPage(
-                            Engines.CHILD, causes.get(19).key(), first.next().orElseThrow(), 100));
+                    () -> EngineAccess.of(children)
+                            .parkedPage(
+                                    Engines.CHILD,
+                                    causes.get(19).key(),
+                                    first.next().orElseThrow(),
+                                    100));
             assertThat(ofGroup.entities()).hasSize(100).doesNotContainAnyElementsOf(first.entities());
         }
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.postgres;
+package dev.fanout.postgres.internal.platform;
 
 import dev.fanout.internal.store.Platform;
 import java.time.Duration;
@@ -79,7 +79,7 @@ public final class SystemPlatform implements Platform {
     }
 
     /** Constructs a thread that inherits what the workers do. The caller starts and ends it. */
-    Thread construct(Supplier<Thread> constructor) {
+    public Thread construct(Supplier<Thread> constructor) {
         return threads.construct(constructor);
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.postgres.rollup;
+package dev.fanout.postgres.rollup.internal;
 
+import dev.fanout.postgres.rollup.Contribution;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,16 +13,16 @@ import org.jspecify.annotations.Nullable;
 public record Share(long version, Contribution.@Nullable Member member) {
 
     /** The share of an entity that the rollup has not seen. */
-    static final Share NONE = new Share(0, null);
+    public static final Share NONE = new Share(0, null);
 
     @Nullable
-    String group() {
+    public String group() {
         return member == null ? null : member.group();
     }
 
     /** Returns the amount in plain decimal notation. */
     @Nullable
-    String amount() {
+    public String amount() {
         return member == null ? null : member.amount().toPlainString();
     }
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.postgres;
+package dev.fanout.postgres.internal.platform;
 
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.postgres.rollup;
+package dev.fanout.postgres.rollup.internal;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.postgres.rollup.Contribution;
 import dev.fanout.postgres.rollup.Contribution.Member;
+import dev.fanout.postgres.rollup.Rollup;
 import java.math.BigDecimal;
 import java.util.Collection;
 import java.util.Comparator;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.postgres;
+package dev.fanout.postgres.internal.platform;
 
 import dev.fanout.internal.bridge.CallThread;
 import dev.fanout.internal.bridge.FanoutThread;

@@ -14,7 +14,7 @@ import java.util.Random;
  * Wraps a projection and records its acknowledged events so that a test can deliver them again: in order, as after a
  * crash, or shuffled, as with delayed writes. Thread-safe.
  */
-public final class Redelivery implements Projection {
+final class Redelivery implements Projection {
 
     private final Projection projection;
     private final List<Event> delivered = Collections.synchronizedList(new ArrayList<>());
@@ -29,7 +29,7 @@ public final class Redelivery implements Projection {
      * @param projection the projection under test
      * @return a projection to declare in its place
      */
-    public static Redelivery of(Projection projection) {
+    static Redelivery of(Projection projection) {
         return new Redelivery(projection);
     }
 
@@ -53,7 +53,7 @@ public final class Redelivery implements Projection {
     }
 
     /** {@return the events acknowledged so far, in delivery order} */
-    public List<Event> delivered() {
+    List<Event> delivered() {
         synchronized (delivered) {
             return List.copyOf(delivered);
         }
@@ -64,7 +64,7 @@ public final class Redelivery implements Projection {
      *
      * @throws Exception if the projection throws
      */
-    public void again() throws Exception {
+    void again() throws Exception {
         replay(delivered());
     }
 
@@ -74,7 +74,7 @@ public final class Redelivery implements Projection {
      * @param seed the seed that determines the order
      * @throws Exception if the projection throws
      */
-    public void outOfOrder(long seed) throws Exception {
+    void outOfOrder(long seed) throws Exception {
         List<Event> shuffled = new ArrayList<>(delivered());
         Collections.shuffle(shuffled, new Random(seed));
         replay(shuffled);

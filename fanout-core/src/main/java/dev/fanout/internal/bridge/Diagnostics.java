@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.bridge;
+
+import dev.fanout.FanoutException;
+import dev.fanout.Inspector;
+import dev.fanout.internal.store.DocumentFailure;
+import dev.fanout.internal.store.DocumentWatch;
+import dev.fanout.internal.store.TableSize;
+import java.util.List;
+
+/** The readings that only the command line, the console and the meters show. They fail as {@link Inspector} does. */
+public interface Diagnostics {
+
+    /**
+     * Reads the sizes of the store's tables, without scanning them.
+     *
+     * @return the tables, largest first; empty for a store without tables
+     * @throws FanoutException if a table is locked exclusively, as during {@code VACUUM FULL}
+     */
+    List<TableSize> tableSizes();
+
+    /**
+     * Reads the tables that a documents definition watches, as a node last stored them.
+     *
+     * @param definition the definition's name
+     * @return one entry per table and lookup, ordered by table; empty until a node has run the definition
+     */
+    List<DocumentWatch> documentWatches(String definition);
+
+    /**
+     * Reads the failing documents of a definition.
+     *
+     * @param definition the definition's name
+     * @param limit the maximum number, 1 or more
+     * @return the failures, most recent first; empty for an unknown definition
+     * @throws IllegalArgumentException if the limit is not positive
+     */
+    List<DocumentFailure> documentFailures(String definition, int limit);
+}
