@@ -13,7 +13,6 @@ import dev.fanout.postgres.internal.schema.KnownMigrations;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.PostgresServer;
 import dev.fanout.testkit.TestDatabase;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -169,12 +168,10 @@ class ReleasedNodeTest {
     }
 
     static Subprocess start(Path folder, TestDatabase database, Class<?> main) throws IOException {
-        Stream<String> tests = Stream.of(new File(Node.class
-                        .getProtectionDomain()
-                        .getCodeSource()
-                        .getLocation()
-                        .getPath())
-                .getPath());
+        Path classes = Path.of(
+                Node.class.getProtectionDomain().getCodeSource().getLocation().getPath());
+        Stream<String> tests =
+                Stream.of(ReleasedNames.copy(classes, main, folder), classes).map(Path::toString);
         Stream<String> libraries =
                 Subprocess.classPath().filter(entry -> entry.matches(".*[/\\\\](?!fanout-)[^/\\\\]*\\.jar"));
         return Subprocess.java(
