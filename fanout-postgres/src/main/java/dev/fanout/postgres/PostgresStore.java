@@ -75,7 +75,7 @@ import org.jspecify.annotations.Nullable;
  * <p>All objects are in a dedicated schema, {@code fanout} by default, so several services can share a database. The
  * store does not change the application's {@code search_path}, Flyway configuration or tables.
  *
- * <p>The store opens no connection before {@link #open}.
+ * <p>The store opens no connection before an engine is built on it.
  *
  * <h2>Driver and server settings</h2>
  *
