@@ -65,7 +65,7 @@ final class AuditReport {
         }
         if (audit.findings() > 0 && !audit.repairable()) {
             lines.add("The audit only reads this store, so correct the entries yourself"
-                    + (audit.shadow() ? "." : ", or rebuild the child."));
+                    + (audit.shadow() ? "." : ", or rebuild the handler."));
         } else if (audit.findings() > 0 && audit.findings() <= Audit.MAX_REPAIRS) {
             lines.add("If the expected values are right, run: "
                     + session.command("audit repair --max " + audit.findings(), audit.name()));
@@ -123,7 +123,7 @@ final class AuditReport {
     static Optional<String> obstacle(Summary audit) {
         return switch (audit.state()) {
             case RUNNING, IDLE -> Optional.empty();
-            case WAITING -> Optional.of("The audit waits, because its child is detached or is being rebuilt.");
+            case WAITING -> Optional.of("The audit waits, because its handler is detached or is being rebuilt.");
             case FAILING ->
                 Optional.of("The audit fails, and retries: "
                         + Text.shorten(audit.error().orElse(""), 400));

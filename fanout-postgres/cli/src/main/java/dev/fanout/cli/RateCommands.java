@@ -28,7 +28,7 @@ final class RateCommands {
         @Parameters(index = "0", paramLabel = "CHILD", description = "The child or queue.")
         String child = "";
 
-        @Option(names = "--rebuild", description = "The limit of the child's rebuilds.")
+        @Option(names = "--rebuild", description = "The limit of the handler's rebuilds.")
         boolean rebuild;
 
         @Option(names = "--instance", paramLabel = "ID", description = "The limit of one instance of a queue.")

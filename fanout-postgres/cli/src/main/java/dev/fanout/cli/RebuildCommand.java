@@ -23,10 +23,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Asks a running node for a rebuild, and follows, cancels or forces it. */
-@Command(name = "rebuild", description = "Rebuild a child's store from the history, on a running node.")
+@Command(name = "rebuild", description = "Rebuild a handler's store from the history, on a running node.")
 final class RebuildCommand implements Action {
 
-    @Parameters(paramLabel = "CHILD", description = "The child.")
+    @Parameters(paramLabel = "CHILD", description = "The handler.")
     String child = "";
 
     @Option(

@@ -18,7 +18,7 @@ final class RestoredCommand implements Action {
     public Exit run(Session session) {
         Children<?> children = session.fanout().children();
         confirmation.require(
-                session, "fence all running workers and mark every child with an external store as needing a rebuild");
+                session, "fence all running workers and mark every handler with an external store as needing a rebuild");
         session.fanout().restored();
         List<String> marked = children.list().stream()
                 .filter(child -> child.needsRebuild() && child.state() != Children.State.DETACHED)
@@ -26,7 +26,7 @@ final class RestoredCommand implements Action {
                 .toList();
         List<String> lines = new ArrayList<>();
         lines.add("Recorded the restore. "
-                + (marked.isEmpty() ? "No child needs a rebuild." : "Start the application, then run:"));
+                + (marked.isEmpty() ? "No handler needs a rebuild." : "Start the application, then run:"));
         marked.forEach(child -> lines.add("  " + session.command("rebuild", child)));
         if (!marked.isEmpty()) {
             lines.add("A handler without reset() cannot be rebuilt. After the other rebuilds, accept the rest with:");

@@ -27,7 +27,7 @@ final class UpgradedCommand implements Action {
         List<String> lines = new ArrayList<>();
         lines.add(
                 confirmed.isEmpty()
-                        ? "No child awaits a confirmation."
+                        ? "No handler awaits a confirmation."
                         : "Confirmed for " + String.join(", ", confirmed) + ".");
         if (!marked.isEmpty()) {
             lines.add("Still marked, because of a rebuild or a detected, reported or accepted loss: "

@@ -306,7 +306,7 @@ class CommandsTest {
                 .doesNotContain("Still marked");
 
         run("restored --yes").exits(0);
-        assertThat(run("upgraded --yes").exits(0).out()).contains("No child awaits", "Still marked", "search");
+        assertThat(run("upgraded --yes").exits(0).out()).contains("No handler awaits", "Still marked", "search");
     }
 
     @Test

@@ -122,7 +122,7 @@ final class Actions {
         }
         Page confirmation = confirmation(
                 "Rebuild " + child + "?",
-                "A node that runs this child delivers the whole history to it again.",
+                "A node that runs this handler delivers the whole history to it again.",
                 "Rebuild");
         return onChild(" options=" + options, confirmation, Result.REBUILDING, () -> {
             exchange.fanout().rebuilds().request(child, REBUILD_TIMEOUT, options.toArray(Rebuilds.Option[]::new));
@@ -135,7 +135,7 @@ final class Actions {
         Page confirmation = confirmation(
                 "Cancel the rebuild of " + child + "?",
                 "Cancelling a rebuild in place leaves the store incomplete until the next rebuild. Cancelling a"
-                        + " blue/green rebuild or a drill leaves the child unchanged.",
+                        + " blue/green rebuild or a drill leaves the handler unchanged.",
                 "Cancel the rebuild");
         return onChild(
                 "",

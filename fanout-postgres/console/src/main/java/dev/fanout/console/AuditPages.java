@@ -121,7 +121,7 @@ final class AuditPages {
         return switch (audit.state()) {
             case RUNNING -> "A pass is running, and has checked " + Formats.count(audit.progress(), "entry", "entries");
             case IDLE -> "The next pass is not due yet";
-            case WAITING -> "The audit waits, because its child is detached or is being rebuilt";
+            case WAITING -> "The audit waits, because its handler is detached or is being rebuilt";
             case FAILING -> "The audit fails, and retries";
             case STOPPED -> "No node runs the audit";
         };
