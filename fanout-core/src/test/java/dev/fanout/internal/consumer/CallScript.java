@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.consumer;
 
+import dev.fanout.internal.store.AttemptLimit;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
@@ -28,7 +29,8 @@ final class CallScript {
 
     CallScript(boolean backsOffByInstance) {
         Settings settings = Settings.defaults();
-        FailurePolicy policy = new FailurePolicy(List.of(), true, List.of(), List.of(), false, backsOffByInstance);
+        FailurePolicy policy = 
+                new FailurePolicy(List.of(), List.of(), List.of(), false, backsOffByInstance, AttemptLimit.NONE);
         lastCalls = new LastCalls(new ItemFailures(() -> policy, settings, 0), settings, 0);
         lastCalls.serveSeveral(List.of(), 0);
     }

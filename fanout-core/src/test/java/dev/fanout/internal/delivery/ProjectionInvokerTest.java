@@ -3,6 +3,7 @@ package dev.fanout.internal.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.ChildSpec;
 import dev.fanout.Event;
 import dev.fanout.FanoutListener;
 import dev.fanout.HandlerTimeoutException;
@@ -121,9 +122,9 @@ class ProjectionInvokerTest {
             platform.pass(TIMEOUT);
             return List.of(Outcome.failed(new SQLException("I/O error", "08006", new SocketTimeoutException())));
         });
-        FailurePolicy policy = new FailurePolicy(List.of(), true, List.of(), List.of(SQLException.class), false, false);
+        FailurePolicy policy = FailurePolicy.of(ChildSpec.named("view").noRetryOn(SQLException.class), Settings.defaults());
 
-        assertThat(policy.isTransient(deliveryResult.failure())).isTrue();
+        assertThat(policy.suggestsOutage(deliveryResult.failure())).isTrue();
         assertThat(policy.databaseState(deliveryResult.failure())).isEqualTo("08006");
     }
 

@@ -84,7 +84,6 @@ final class PartitionWorker {
     private final TopicPartition partition;
     private final Context context;
     private final Settings settings;
-    private final FailurePolicy policy;
     private final Thread thread;
 
     // Guarded by this.
@@ -107,11 +106,6 @@ final class PartitionWorker {
         this.partition = partition;
         this.context = context;
         settings = context.settings();
-        // The runner has no retry schedule, and without a dead-letter topic it retries every failure anyway.
-        policy = FailurePolicy.of(
-                null,
-                settings.retrySchedule(List.of())
-                        .retryTransientFailures(settings.retryTransientFailures() || context.deadLetters() == null));
         batchLimit = Math.min(FIRST_BATCH, settings.slabRecords());
         thread = new CallThread(this::run, "fanout-kafka-" + context.group() + "-" + partition);
         thread.setDaemon(true);
@@ -328,11 +322,11 @@ final class PartitionWorker {
             return block(entry, "the store is unavailable", cause);
         }
         String reason = describe(event) + " failed";
-        if (policy.isDeadLetter(cause, entry.failures, false, settings)) {
+        if (FailureKind.of(cause) == FailureKind.UNDECODABLE) {
             return reject(entry, reason, cause);
         }
-        boolean lacksOnlyProbe = policy.isDeadLetter(cause, entry.failures, true, settings);
         entry.failures++;
+        boolean lacksOnlyProbe = entry.failures >= settings.attempts();
         if (context.deadLetters() != null && lacksOnlyProbe && probe(event.entity()) && mayCall()) {
             // The probe may have been the first call after an outage.
             Outcome again = callAlone(event, entry);
@@ -340,8 +334,7 @@ final class PartitionWorker {
                 entry.done = true;
                 return Duration.ZERO;
             }
-            if (again instanceof Outcome.Failed failed
-                    && policy.isDeadLetter(failed.cause(), entry.failures, true, settings)) {
+            if (again instanceof Outcome.Failed failed && !isAwaited(failed.cause())) {
                 return reject(entry, reason, failed.cause());
             }
         }
@@ -524,9 +517,10 @@ final class PartitionWorker {
                 + entry.record.offset();
     }
 
-    /** A dead letter loses the entity's order, so the runner waits out what the engine would retry automatically. */
-    private boolean isAwaited(Throwable failure) {
-        return policy.isAwaitedByKafkaRunner(failure, settings);
+    /** A dead letter loses the entity's order and gets no retry, so the runner waits out what suggests an outage. */
+    private static boolean isAwaited(Throwable failure) {
+        FailureKind kind = FailureKind.of(failure);
+        return kind == FailureKind.OUTAGE || kind == FailureKind.LIKELY_OUTAGE;
     }
 
     private static String summary(Throwable failure) {
