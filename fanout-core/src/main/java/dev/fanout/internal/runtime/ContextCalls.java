@@ -2,6 +2,7 @@
 package dev.fanout.internal.runtime;
 
 import dev.fanout.DeliveryContext;
+import dev.fanout.internal.bridge.HandlerEntry;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 
@@ -17,7 +18,9 @@ public final class ContextCalls {
 
     /** Opens the context of one of the application's tenants. */
     public static AutoCloseable open(DeliveryContext context, String tenant) throws Exception {
-        return tenant.equals(DOCUMENT_CHANGES_TENANT) ? () -> {} : requireOpened(context.open(tenant));
+        return tenant.equals(DOCUMENT_CHANGES_TENANT)
+                ? () -> {}
+                : HandlerEntry.before(() -> requireOpened(context.open(tenant)));
     }
 
     /** Runs the code and closes the context. A failure to close must not repeat work that has been committed. */

@@ -10,6 +10,7 @@ import dev.fanout.Projection;
 import dev.fanout.Status;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.internal.bridge.BatchMethod;
+import dev.fanout.internal.bridge.HandlerEntry;
 import dev.fanout.internal.bridge.ManagedStore;
 import dev.fanout.internal.bridge.SeparateCommits;
 import dev.fanout.internal.store.ProjectionAdapter;
@@ -85,8 +86,8 @@ sealed class BeanProjection
     final ProjectionTarget target() {
         ProjectionTarget known = target;
         if (known == null) {
-            known = new ProjectionTarget(
-                    declared.bean(), instance.get(), declared.role(), declared.methods(), declared.erasures());
+            known = HandlerEntry.before(() -> new ProjectionTarget(
+                    declared.bean(), instance.get(), declared.role(), declared.methods(), declared.erasures()));
             target = known;
         }
         return known;

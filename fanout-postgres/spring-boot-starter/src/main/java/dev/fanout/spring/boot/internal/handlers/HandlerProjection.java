@@ -6,6 +6,7 @@ import dev.fanout.Generations;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
+import dev.fanout.internal.bridge.HandlerEntry;
 import dev.fanout.internal.bridge.SeparateCommits;
 import dev.fanout.internal.store.ProjectionAdapter;
 import dev.fanout.spring.boot.FanoutHandler;
@@ -137,7 +138,7 @@ sealed class HandlerProjection
 
     private Outcome handle(Event event, @Nullable Connection tx) throws Exception {
         erasures.check(event);
-        Target target = targets().get(event.type());
+        Target target = HandlerEntry.before(this::targets).get(event.type());
         return target == null
                 ? Outcome.skip("no @FanoutHandler method handles the type " + event.type())
                 : target.handle(event, tx);

@@ -87,15 +87,19 @@ final class ProjectionTarget {
             erasures.check(event);
             return methods.handle(instance, event, tx);
         }
-        return implemented == Projection.class
-                ? ((Projection) instance).apply(event)
-                : transactional().apply(event, Objects.requireNonNull(tx));
+        return ProxyEntry.call(
+                instance,
+                () -> implemented == Projection.class
+                        ? ((Projection) instance).apply(event)
+                        : transactional().apply(event, Objects.requireNonNull(tx)));
     }
 
     List<Outcome> apply(List<Event> slab, @Nullable Connection tx) throws Exception {
-        return implemented == Projection.class
-                ? ((Projection) instance).apply(slab)
-                : transactional().apply(slab, Objects.requireNonNull(tx));
+        return ProxyEntry.call(
+                instance,
+                () -> implemented == Projection.class
+                        ? ((Projection) instance).apply(slab)
+                        : transactional().apply(slab, Objects.requireNonNull(tx)));
     }
 
     void reset(@Nullable Connection tx) throws Exception {
