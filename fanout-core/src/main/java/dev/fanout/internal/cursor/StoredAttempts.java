@@ -3,6 +3,7 @@ package dev.fanout.internal.cursor;
 
 import dev.fanout.internal.delivery.OwnedPartition;
 import dev.fanout.internal.dispatch.Slot;
+import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.store.AttemptLimit;
 import dev.fanout.internal.store.EventAttempts;
 import dev.fanout.internal.store.EventAttempts.Count;
@@ -21,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * and the limit may be new. So a worker that loads its state first ends the attempts of the whole partition. No count is kept here.
  */
 final class StoredAttempts {
+
+    /** The cause that a fallback receives fits the usual {@code varchar(255)}. */
+    private static final int MAX_CAUSE = 255;
 
     private final OwnedPartition partition;
     private final AttemptLimit limit;
@@ -92,7 +96,8 @@ final class StoredAttempts {
         }
         slot.setHistory(request, count.failures());
         if (limit.isDeclared() && !slot.record().event().erased()) {
-            slot.setLimitState(limit.hasFallback() ? count.summary() : null, !count.retryable());
+            String summary = limit.hasFallback() ? count.summary() : null;
+            slot.setLimitState(summary == null ? null : FailureText.shortened(summary, MAX_CAUSE), !count.retryable());
         }
     }
 }

@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
  * <p>It also requeues the entities that other children have parked for a transient failure. One query finds those children,
  * so the cost of an idle node does not depend on their number.
  *
- * <p>A retry that succeeds suggests that an outage has ended. The child's other entities then get their next retry early.
+ * <p>A retry that succeeds suggests that an outage has ended. The child's other entities then get their next retry early,
+ * unless that would use up their {@link ChildSpec#maxAttempts() attempts}.
  *
  * <p>A node that takes over a partition may run a fixed handler. If the child has a {@link ChildSpec#retryOn} list, the worker
  * then retries the partition's waiting entities. Doing so at the start instead would let the old release fail them again.
@@ -190,7 +191,9 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
                             .isPresent()) {
                 wait = TRANSIENT_POLL;
                 retryTransient(retries, attachment, isDue ? schedule : List.of());
-                retryTransient(retries, attachment, recovery.takeSchedule(now));
+                if (policy(attachment).filter(own -> !own.limit().isDeclared()).isPresent()) {
+                    retryTransient(retries, attachment, recovery.takeSchedule(now));
+                }
             }
         }
         if (poll != null && !isDue) {

@@ -228,7 +228,8 @@ public final class FailureText {
                 + (frame.getLineNumber() > 0 ? ":" + frame.getLineNumber() : "") + ")";
     }
 
-    private static String shortened(String text, int maxLength) {
+    /** Cuts a text to a length that includes the closing dots, and splits no surrogate pair. */
+    public static String shortened(String text, int maxLength) {
         if (text.length() <= maxLength) {
             return text;
         }

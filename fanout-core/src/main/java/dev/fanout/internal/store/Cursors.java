@@ -231,6 +231,7 @@ public interface Cursors<T> {
      * @param retryable whether a retry schedule may requeue the entity
      * @param automatic whether the failure is transient, and the child retries it without a declared schedule
      * @param rejectedBy the fingerprint of the filter that has rejected an event which another release accepts; null for a failure
+     * @param undecided whether the database has caused the failure; see {@link EventAttempts.Count#undecidedFor}
      */
     record Blocked(
             long entityNo,
@@ -240,11 +241,25 @@ public interface Cursors<T> {
             int answered,
             boolean retryable,
             boolean automatic,
-            @Nullable String rejectedBy) {
+            @Nullable String rejectedBy,
+            boolean undecided) {
 
         /** Sanitizes and truncates the cause, so that an error message can never make parking fail. */
         public Blocked {
             cause = Causes.storable(cause);
+        }
+
+        /** Creates a failure that is not {@code undecided}. */
+        public Blocked(
+                long entityNo,
+                long version,
+                String cause,
+                int attempts,
+                int answered,
+                boolean retryable,
+                boolean automatic,
+                @Nullable String rejectedBy) {
+            this(entityNo, version, cause, attempts, answered, retryable, automatic, rejectedBy, false);
         }
     }
 

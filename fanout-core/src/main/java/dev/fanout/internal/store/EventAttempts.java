@@ -2,6 +2,7 @@
 package dev.fanout.internal.store;
 
 import dev.fanout.internal.store.Layout.Attachment;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -19,8 +20,16 @@ public interface EventAttempts {
      *
      * @param summary the first line of the projection's last failure, once the event is the fallback's; null before that
      * @param retryable whether the last failure was stored as one that a schedule may retry
+     * @param cause the text of the last failure
+     * @param undecidedFor the time since the first of the event's failures in a row that the database has caused; zero after any other
      */
-    record Count(long version, int failures, @Nullable String summary, boolean retryable) {}
+    record Count(
+            long version,
+            int failures,
+            @Nullable String summary,
+            boolean retryable,
+            String cause,
+            Duration undecidedFor) {}
 
     /** Reads a parked entity's count; empty if it is not parked. */
     Optional<Count> count(Attachment attachment, long entityNo);

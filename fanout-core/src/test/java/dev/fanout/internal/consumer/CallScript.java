@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.consumer;
 
-import dev.fanout.internal.store.AttemptLimit;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.failure.ItemFailures;
+import dev.fanout.internal.store.AttemptLimit;
 import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.Claims.InstanceQueue;
 import java.net.ConnectException;
@@ -29,7 +29,7 @@ final class CallScript {
 
     CallScript(boolean backsOffByInstance) {
         Settings settings = Settings.defaults();
-        FailurePolicy policy = 
+        FailurePolicy policy =
                 new FailurePolicy(List.of(), List.of(), List.of(), false, backsOffByInstance, AttemptLimit.NONE);
         lastCalls = new LastCalls(new ItemFailures(() -> policy, settings, 0), settings, 0);
         lastCalls.serveSeveral(List.of(), 0);

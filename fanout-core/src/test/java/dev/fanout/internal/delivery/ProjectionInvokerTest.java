@@ -122,7 +122,8 @@ class ProjectionInvokerTest {
             platform.pass(TIMEOUT);
             return List.of(Outcome.failed(new SQLException("I/O error", "08006", new SocketTimeoutException())));
         });
-        FailurePolicy policy = FailurePolicy.of(ChildSpec.named("view").noRetryOn(SQLException.class), Settings.defaults());
+        FailurePolicy policy =
+                FailurePolicy.of(ChildSpec.named("view").noRetryOn(SQLException.class), Settings.defaults());
 
         assertThat(policy.suggestsOutage(deliveryResult.failure())).isTrue();
         assertThat(policy.databaseState(deliveryResult.failure())).isEqualTo("08006");

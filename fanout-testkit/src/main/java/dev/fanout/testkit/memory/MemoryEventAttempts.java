@@ -13,7 +13,7 @@ record MemoryEventAttempts(MemoryDatabase database, NodeConnection connection) i
 
     @Override
     public Optional<Count> count(Attachment attachment, long entityNo) {
-        return connection.read(() -> database.parked.attempts(attachment, entityNo));
+        return connection.read(() -> database.parked.attempts(attachment, entityNo, database.clock.instant()));
     }
 
     @Override

@@ -58,8 +58,7 @@ final class ParkedTable {
     /** For each entity with automatic retries, its failures since the last transient one. */
     private final Map<ParkedKey, Integer> otherFailures = new HashMap<>();
 
-    /** Whether a failure is retryable stands in its row, not here. */
-    private final Map<ParkedKey, Count> counts = new HashMap<>();
+    private final Map<ParkedKey, Tally> counts = new HashMap<>();
 
     private final Map<Integer, AttemptLimit> limits = new HashMap<>();
 
@@ -71,6 +70,13 @@ final class ParkedTable {
     }
 
     private record ParkedKey(int attachment, long entity) {}
+
+    /** The parts of a {@link Count} that the entity's row lacks. */
+    private record Tally(
+            long version,
+            int failures,
+            @Nullable String summary,
+            @Nullable Instant undecidedSince) {}
 
     /** A requeue or discard request for an entity. {@code nth} gives the request order. */
     private record PendingRequest(long nth, Action action, long upTo) {}
@@ -192,16 +198,17 @@ final class ParkedTable {
             ParkedRow known = entities.get(parkedKey);
             if (known == null || known.cause().version() != entry.version()) {
                 undoLog.remove(scheduledRetries, parkedKey);
-                undoLog.put(counts, parkedKey, new Count(entry.version(), 0, null, true));
+                undoLog.put(counts, parkedKey, new Tally(entry.version(), 0, null, null));
             }
             if (entry.rejectedBy() != null) {
-                undoLog.put(counts, parkedKey, new Count(entry.version(), 0, null, true));
+                undoLog.put(counts, parkedKey, new Tally(entry.version(), 0, null, null));
             }
-            Count count = Objects.requireNonNull(counts.get(parkedKey));
+            Tally count = Objects.requireNonNull(counts.get(parkedKey));
+            Instant since = entry.undecided() ? Objects.requireNonNullElse(count.undecidedSince(), now) : null;
             undoLog.put(
                     counts,
                     parkedKey,
-                    new Count(entry.version(), count.failures() + entry.attempts(), count.summary(), true));
+                    new Tally(entry.version(), count.failures() + entry.attempts(), count.summary(), since));
             int others = entry.automatic() ? 0 : otherFailures.getOrDefault(parkedKey, MAX_OTHER_FAILURES) + 1;
             if (entry.automatic() || (known != null && entry.retryable() && others <= MAX_OTHER_FAILURES)) {
                 undoLog.put(otherFailures, parkedKey, others);
@@ -420,7 +427,7 @@ final class ParkedTable {
     }
 
     private boolean awaitsFallback(ParkedRow row) {
-        Count count = Objects.requireNonNull(counts.get(row.parkedKey()));
+        Tally count = Objects.requireNonNull(counts.get(row.parkedKey()));
         return count.summary() == null
                 && count.failures() > 0
                 && !row.cause().retryable()
@@ -447,15 +454,17 @@ final class ParkedTable {
         return due.size();
     }
 
-    Optional<Count> attempts(Layout.Attachment attachment, long entity) {
+    Optional<Count> attempts(Layout.Attachment attachment, long entity, Instant now) {
         ParkedKey key = new ParkedKey(attachment.no(), entity);
         return Optional.ofNullable(entities.get(key)).map(row -> {
-            Count count = Objects.requireNonNull(counts.get(key));
+            Tally count = Objects.requireNonNull(counts.get(key));
             return new Count(
                     count.version(),
                     count.failures(),
                     count.summary(),
-                    row.cause().retryable() || row.isRejected());
+                    row.cause().retryable() || row.isRejected(),
+                    row.cause().cause(),
+                    Duration.between(Objects.requireNonNullElse(count.undecidedSince(), now), now));
         });
     }
 
@@ -465,7 +474,7 @@ final class ParkedTable {
             if (row.isRejected() || row.partition() != partition || (entity != null && entity != key.entity())) {
                 continue;
             }
-            Count count = Objects.requireNonNull(counts.get(key));
+            Tally count = Objects.requireNonNull(counts.get(key));
             boolean isUsedUp = count.failures() >= limit.calls();
             PendingRequest request = row.requestCount();
             if (limit.hasFallback()
@@ -474,11 +483,11 @@ final class ParkedTable {
                 undoLog.put(
                         counts,
                         key,
-                        new Count(
+                        new Tally(
                                 count.version(),
                                 count.failures(),
                                 row.cause().cause().split("\n", -1)[0],
-                                true));
+                                count.undecidedSince()));
                 undoLog.put(otherFailures, key, 0);
                 undoLog.remove(scheduledRetries, key);
                 ParkedRow retried = row.retryable(true, request);
@@ -591,15 +600,15 @@ final class ParkedTable {
         }
         List<ParkedKey> quoting = entities.keySet().stream()
                 .filter(key -> {
-                    Count count = Objects.requireNonNull(counts.get(key));
+                    Tally count = Objects.requireNonNull(counts.get(key));
                     return (count.summary() != null || (count.failures() > 0 && limits.containsKey(key.attachment())))
                             && erasures.mayQuote(key.entity(), count.version(), Instant.MIN, grace);
                 })
                 .limit(limit)
                 .toList();
         for (ParkedKey key : quoting) {
-            Count count = Objects.requireNonNull(counts.get(key));
-            undoLog.put(counts, key, new Count(count.version(), 0, null, true));
+            Tally count = Objects.requireNonNull(counts.get(key));
+            undoLog.put(counts, key, new Tally(count.version(), 0, null, count.undecidedSince()));
         }
         return (long) stale.size() + quoting.size();
     }

@@ -173,6 +173,7 @@ final class FullCheckpointCall {
                             blocked.stream().mapToInt(Blocked::answered).toArray())
                     .set("retryable", flags(Blocked::retryable))
                     .set("automatic", flags(Blocked::automatic))
+                    .set("undecided", flags(Blocked::undecided))
                     .set(
                             "rejected_by",
                             blocked.stream().map(Blocked::rejectedBy).toArray(String[]::new));

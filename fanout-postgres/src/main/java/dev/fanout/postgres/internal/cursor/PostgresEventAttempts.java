@@ -6,6 +6,7 @@ import dev.fanout.internal.store.EventAttempts;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -22,7 +23,13 @@ public record PostgresEventAttempts(StoreContext context) implements EventAttemp
                 call.set("attachment", attachment.no()).set("entity", entityNo);
                 return call
                         .results()
-                        .all(row -> new Count(row.getLong(1), row.getInt(2), row.getString(3), row.getBoolean(4)))
+                        .all(row -> new Count(
+                                row.getLong(1),
+                                row.getInt(2),
+                                row.getString(3),
+                                row.getBoolean(4),
+                                row.getString(5),
+                                Duration.ofMillis(row.getLong(6))))
                         .stream()
                         .findFirst();
             }

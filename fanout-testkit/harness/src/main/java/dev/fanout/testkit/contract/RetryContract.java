@@ -80,11 +80,11 @@ abstract class RetryContract<T> extends QueueFixture<T> {
     void the_count_of_a_parked_event_starts_afresh_with_each_version() {
         park("a", 1, 0, true);
         park("a", 1, 0, true);
-        assertThat(attempts("a")).contains(new EventAttempts.Count(1, 2, null, true));
+        assertThat(attempts("a")).contains(new EventAttempts.Count(1, 2, null, true, "broken", Duration.ZERO));
 
         park("a", 2, 0, true);
 
-        assertThat(attempts("a")).contains(new EventAttempts.Count(2, 1, null, true));
+        assertThat(attempts("a")).contains(new EventAttempts.Count(2, 1, null, true, "broken", Duration.ZERO));
         assertThat(attempts("b")).isEmpty();
         assertThat(store.parked().list(queue, 1).get(0).attempts()).isEqualTo(3);
     }
@@ -104,8 +104,8 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         store.parked().request(queue, Optional.of(AppendBuilder.asset("b")), Action.DISCARD);
         park("a", 1, 0, true);
         attempts.endAttempts(queue, 0, null, limit);
-        assertThat(attempts("a")).contains(new EventAttempts.Count(1, 2, "broken", true));
-        assertThat(attempts("b")).contains(new EventAttempts.Count(1, 1, "broken", true));
+        assertThat(attempts("a")).contains(new EventAttempts.Count(1, 2, "broken", true, "broken", Duration.ZERO));
+        assertThat(attempts("b")).contains(new EventAttempts.Count(1, 1, "broken", true, "broken", Duration.ZERO));
         assertThat(store.parked().requests(queue, 0, 9))
                 .extracting(Parked.Request::wish)
                 .containsExactlyInAnyOrder(Action.DISCARD, Action.REQUEUE);
@@ -114,9 +114,9 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         park("a", 1, 1, false);
         attempts.endAttempts(queue, 0, null, limit);
         assertThat(requests()).containsExactly("DISCARD b 3");
-        assertThat(attempts("a")).contains(new EventAttempts.Count(1, 3, "broken", false));
+        assertThat(attempts("a")).contains(new EventAttempts.Count(1, 3, "broken", false, "broken", Duration.ZERO));
         park("a", 2, 1, true);
-        assertThat(attempts("a")).contains(new EventAttempts.Count(2, 1, null, true));
+        assertThat(attempts("a")).contains(new EventAttempts.Count(2, 1, null, true, "broken", Duration.ZERO));
     }
 
     @Test
@@ -134,6 +134,35 @@ abstract class RetryContract<T> extends QueueFixture<T> {
                 .containsExactly("b");
         assertThat(retries.retryParked(queue, ALWAYS, 9)).isZero();
         assertThat(retries.waiting(9, HOUR)).isEmpty();
+    }
+
+    @Test
+    void the_time_of_an_undecided_failure_lasts_until_another_failure_or_event() {
+        parkUndecided(1);
+        Duration first = undecidedForAtLeast(Duration.ofMillis(50));
+        parkUndecided(1);
+        assertThat(undecidedForAtLeast(Duration.ZERO)).isGreaterThanOrEqualTo(first);
+
+        long begun = System.nanoTime();
+        parkUndecided(2);
+        assertThat(undecidedForAtLeast(Duration.ZERO))
+                .isLessThan(Duration.ofNanos(System.nanoTime() - begun).plusMillis(20));
+        park("a", 2, 0, true);
+        assertThat(attempts("a")).contains(new EventAttempts.Count(2, 1, null, true, "broken", Duration.ZERO));
+    }
+
+    private void parkUndecided(long version) {
+        park("a", new Blocked(records("a").get(0).entityNo(), version, "locked", 0, 0, true, true, null, true));
+    }
+
+    private Duration undecidedForAtLeast(Duration least) {
+        long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
+        Duration age;
+        do {
+            age = attempts("a").orElseThrow().undecidedFor();
+        } while (age.compareTo(least) < 0 && System.nanoTime() - deadline < 0);
+        assertThat(age).isGreaterThanOrEqualTo(least);
+        return age;
     }
 
     @Test
@@ -638,9 +667,13 @@ abstract class RetryContract<T> extends QueueFixture<T> {
     }
 
     private void park(String id, long version, int answered, boolean retryable, boolean automatic) {
+        park(
+                id,
+                new Blocked(records(id).get(0).entityNo(), version, "broken", 1, answered, retryable, automatic, null));
+    }
+
+    private void park(String id, Blocked blocked) {
         List<LogRecord> records = records(id);
-        Blocked blocked =
-                new Blocked(records.get(0).entityNo(), version, "broken", 1, answered, retryable, automatic, null);
         Parking parking = new Parking(
                 List.of(blocked), records.stream().map(ParkedRecord::of).toList(), List.of());
         Cursor from = store.cursors().cursor(queue, 0);

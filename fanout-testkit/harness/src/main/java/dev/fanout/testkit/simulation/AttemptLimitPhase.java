@@ -4,6 +4,7 @@ package dev.fanout.testkit.simulation;
 import dev.fanout.Append;
 import dev.fanout.ChildSpec;
 import dev.fanout.Children.DiscardResult;
+import dev.fanout.CodecException;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
@@ -12,9 +13,11 @@ import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.ParkedEntity;
 import dev.fanout.Projection;
+import dev.fanout.Settings;
 import dev.fanout.Status;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.TransactionalProjection;
+import dev.fanout.internal.bridge.HandlerEntry;
 import dev.fanout.internal.store.Cursors.Blocked;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryDatabase;
@@ -22,6 +25,7 @@ import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.memory.SteppingClock;
 import dev.fanout.testkit.simulation.AttemptModel.Entry;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -46,6 +50,7 @@ final class AttemptLimitPhase {
     private static final int SEEDS_PER_PHASE = 8;
     private static final int STEPS = 30;
     private static final int ENTITIES = 8;
+    private static final int UNCOUNTED_CALLS = 3;
     private static final String CHILD = "charge";
 
     /** How the calls of the handler fail. */
@@ -53,6 +58,10 @@ final class AttemptLimitPhase {
         THROWS,
         /** The first two calls report an outage, which uses up no attempt. */
         OUTAGE_FIRST,
+        /** The first calls fail before the handler's method, which uses up no attempt. */
+        UNDECODABLE_FIRST,
+        /** The first calls meet a lock timeout, which uses up no attempt of a transactional child. */
+        LOCKED_FIRST,
         /** The scripted permanent failure is listed in {@code noRetryOn}. */
         NOT_RETRIED,
         /** The scripted permanent failure is {@link Outcome#park}. */
@@ -170,6 +179,9 @@ final class AttemptLimitPhase {
             return new Script(Failure.THROWS, Integer.MAX_VALUE, 0, failingFallbacks);
         } else if (choice < 45) {
             return new Script(Failure.OUTAGE_FIRST, 2 + random.nextInt(limit + 1), 0, failingFallbacks);
+        } else if (choice < 55) {
+            Failure failure = choice < 50 ? Failure.UNDECODABLE_FIRST : Failure.LOCKED_FIRST;
+            return new Script(failure, UNCOUNTED_CALLS + random.nextInt(limit + 1), 0, failingFallbacks);
         }
         return new Script(Failure.THROWS, choice < 70 ? 1 + random.nextInt(limit + 1) : 0, 0, failingFallbacks);
     }
@@ -252,6 +264,7 @@ final class AttemptLimitPhase {
             this.fanout = Fanout.builder(ParkingObserver.around(Storage.of(store), this::stored)
                             .asStore())
                     .codec(new IntegerCodec())
+                    .settings(Settings.defaults().undecidedFor(Duration.ofDays(1)))
                     .listener(this)
                     .stream("orders", stream -> stream.entities("order").partitions(partitions))
                     .child(CHILD, this::declare)
@@ -290,6 +303,13 @@ final class AttemptLimitPhase {
                 return Outcome.applied();
             } else if (script.failure() == Failure.OUTAGE_FIRST && call <= 2) {
                 throw new OutageException("the target is down", null);
+            } else if (script.failure() == Failure.UNDECODABLE_FIRST && call <= UNCOUNTED_CALLS) {
+                return HandlerEntry.before(() -> {
+                    throw new CodecException("an unknown constant", new UnsupportedOperationException());
+                });
+            } else if (script.failure() == Failure.LOCKED_FIRST && call <= UNCOUNTED_CALLS) {
+                String message = isTransactional ? "locked" : model.failed(entry, false);
+                return Outcome.failed(new SQLException(message, "55P03"));
             } else if (script.failure() == Failure.PARKS && call == script.permanentCall()) {
                 return Outcome.park(model.failed(entry, true));
             } else if (script.failure() == Failure.NOT_RETRIED && call == script.permanentCall()) {

@@ -9,7 +9,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.fanout.Append;
 import dev.fanout.ChildSpec;
 import dev.fanout.Children.DiscardResult;
+import dev.fanout.DeliveryContext;
 import dev.fanout.Event;
+import dev.fanout.EventType;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutInterceptor;
 import dev.fanout.FanoutListener;
@@ -38,9 +40,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the rules of {@link ChildSpec#maxAttempts(int)} and its fallback. */
@@ -357,6 +361,161 @@ abstract class MaxAttemptsScenarios<T> extends MaxAttemptsFixture<T> {
         awaitFallbacks("7/1");
         assertThat(attempts("7/1")).hasSize(8);
         assertThat(fallbacks).containsExactly(new Fallen("7/1", declined("7/1", 8)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"55P03", "08006", "57P01", "25P03", "25006", "57014", "40P01"})
+    void an_outage_of_the_deliverys_transaction_does_not_count(String state) throws Exception {
+        handler = event -> name(event).equals("7/1") && callsOf(event) < 5 ? failInSql(state) : Outcome.applied();
+        start(withFallback(true, 2).retrySchedule(SOON));
+
+        append("7", "7", "8");
+
+        await().untilAsserted(() -> assertThat(journal("7")).containsExactly("charged 1", "charged 2"));
+        assertThat(attempts("7/1")).containsExactly(1, 1, 1, 1, 1);
+        assertThat(fallbacks).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 55P03", "false, 08006", "true, 23505", "true, 42P01", "true, 08001"})
+    void other_failures_of_sql_count(boolean transactional, String state) throws Exception {
+        handler = event -> failInSql(state);
+        start(withFallback(transactional, 2).retrySchedule(SOON));
+
+        append("7");
+
+        awaitFallbacks("7/1");
+        assertThat(attempts("7/1")).containsExactly(1, 2);
+    }
+
+    @Test
+    void an_outage_counts_after_a_time_that_a_restart_does_not_reset() throws Exception {
+        handler = event -> event.entity().id().equals("7") ? failInSql("55P03") : Outcome.applied();
+        settings = settings.undecidedFor(Duration.ofMillis(300));
+        ChildSpec<T> child = withFallback(true, 1).retrySchedule(NEVER);
+        start(child);
+        append("7", "8");
+        awaitParked("7", 0);
+        long stored = System.nanoTime();
+        await().until(() -> !journal("8").isEmpty()
+                && System.nanoTime() - stored > settings.undecidedFor().toNanos());
+
+        start(child);
+        assertThat(attempts("7/1")).hasSize(1);
+        requeue("7");
+
+        awaitFallbacks("7/1");
+        assertThat(attempts("7/1")).containsExactly(1, 1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_payload_that_a_replica_cannot_decode_waits_for_one_that_can(boolean transactional) throws Exception {
+        try (Warnings warnings = new Warnings()) {
+            start(typed(transactional, OldPayment.class).retrySchedule(NEVER));
+            node.inTransaction(
+                    tx -> node.append(tx, Append.to(order("7")).eventJson("order.paid", "{\"by\": \"WALLET\"}")));
+            assertThat(awaitParked("7", 0).cause()).contains("CodecException");
+            ParkedEntity first = awaitParked("7", 0);
+            requeue("7");
+            await().until(() -> !awaitParked("7", 0).lastTriedAt().equals(first.lastTriedAt()));
+            assertThat(warnings.lines()).noneMatch(line -> line.contains("a new cause"));
+        }
+
+        takeOver(typed(transactional, NewPayment.class).retrySchedule(SOON));
+
+        await().untilAsserted(() -> assertThat(attempts("7/1")).containsExactly(1));
+        awaitSettled();
+        assertThat(fallbacks).isEmpty();
+        assertThat(gaveUp).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_payload_that_the_handler_itself_cannot_decode_counts(boolean transactional) throws Exception {
+        handler = event -> Outcome.skip(String.valueOf(event.payload().as(int[].class).length));
+        start(withFallback(transactional, 2).retrySchedule(SOON));
+
+        append("7");
+
+        awaitFallbacks("7/1");
+        assertThat(attempts("7/1")).containsExactly(1, 2);
+        assertThat(fellBack.get(0).cause()).contains("CodecException");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_context_that_cannot_be_opened_does_not_count(boolean transactional) throws Exception {
+        AtomicInteger opened = new AtomicInteger();
+        customizer = builder -> builder.deliveryContext(new DeliveryContext() {
+            @Override
+            public AutoCloseable openForReset() {
+                return () -> {};
+            }
+
+            @Override
+            public AutoCloseable open(String tenant) {
+                if (opened.incrementAndGet() < 4) {
+                    throw new IllegalStateException("the tenant's settings are not loaded");
+                }
+                return () -> {};
+            }
+        });
+        start(withFallback(transactional, 2).retrySchedule(SOON));
+
+        append("7");
+
+        awaitFallbacks("7/1");
+        assertThat(attempts("7/1")).containsExactly(1, 2);
+    }
+
+    @Test
+    void the_success_of_another_entity_hastens_no_retry() throws Exception {
+        handler = event -> event.entity().id().equals("8") && callsOf(event) == 2 ? Outcome.applied() : decline(event);
+        start(withFallback(false, 2));
+        append("7", "8");
+        awaitParked("7", 1);
+        awaitParked("8", 1);
+
+        requeue("8");
+
+        awaitFallbacks("7/1");
+        assertThat(pauseAfter("7/1", 1)).isGreaterThanOrEqualTo(Duration.ofSeconds(5));
+    }
+
+    @Test
+    void the_cause_of_a_fallback_has_at_most_255_characters() throws Exception {
+        handler = event -> Outcome.park("x".repeat(251) + "\uD83D\uDE00".repeat(40));
+        start(withFallback(true, 1));
+
+        append("7");
+
+        awaitFallbacks("7/1");
+        assertThat(fallbacks).isEqualTo(fellBack).containsExactly(new Fallen("7/1", "x".repeat(251) + "..."));
+    }
+
+    @Test
+    void the_log_shows_each_new_cause_of_a_retry_and_of_the_fallback_once() throws Exception {
+        handler = event -> {
+            throw new IllegalStateException(callsOf(event) < 3 ? "declined" : "expired");
+        };
+        fallback = (event, cause) -> {
+            if (fallbacks.size() < 4) {
+                throw new IllegalStateException("the ledger is closed");
+            }
+        };
+        try (Warnings warnings = new Warnings()) {
+            start(withFallback(true, 4).retrySchedule(SOON));
+
+            append("7");
+
+            awaitFallbacks("7/1");
+            assertThat(warnings.lines())
+                    .filteredOn(line -> line.contains("a new cause"))
+                    .satisfiesExactly(
+                            line -> assertThat(line).contains("order/7", "IllegalStateException: expired"),
+                            line -> assertThat(line).contains("the fallback failed", "the ledger is closed"));
+        }
     }
 
     @Test
@@ -828,6 +987,36 @@ abstract class MaxAttemptsScenarios<T> extends MaxAttemptsFixture<T> {
                     .isThrownBy(() -> start(child(false).maxAttempts(limit)))
                     .withMessageContainingAll(CHILD, "1 to 50");
         }
+    }
+
+    record OldPayment(Method by) {
+        enum Method {
+            CARD
+        }
+    }
+
+    record NewPayment(Method by) {
+        enum Method {
+            CARD,
+            WALLET
+        }
+    }
+
+    /** Returns a child with typed handlers, whose {@code noRetryOn} matches a failure to decode. */
+    private ChildSpec<T> typed(boolean transactional, Class<?> payload) {
+        EventType<?> paid = EventType.of("order.paid", payload);
+        ChildSpec<T> child =
+                ChildSpec.<T>named(CHILD).of("orders").maxAttempts(1).noRetryOn(RuntimeException.class);
+        Consumer<Event> called = event -> calls.add(new Call(name(event), Fanout.attempt(event), 0));
+        return transactional
+                ? child.on(paid, (payment, event, tx) -> called.accept(event))
+                        .fallback((event, cause, tx) -> fallbacks.add(new Fallen(name(event), cause)))
+                : child.on(paid, (payment, event) -> called.accept(event))
+                        .fallback((event, cause) -> fallbacks.add(new Fallen(name(event), cause)));
+    }
+
+    private static Outcome failInSql(String state) throws SQLException {
+        throw new SQLException("the statement failed", state);
     }
 
     /** Waits until the failure of an order's fallback is stored. */
