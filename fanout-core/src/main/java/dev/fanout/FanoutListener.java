@@ -108,7 +108,7 @@ public interface FanoutListener {
      *
      * @param child the child's name
      * @param event the event
-     * @param cause the summary of the projection's last failure, which the fallback received
+     * @param cause the summary of the projection's last failure, which the fallback received; at most 255 characters
      * @since 0.12.0
      */
     default void fellBack(String child, Event event, String cause) {}

@@ -6,8 +6,14 @@ import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Event;
+import dev.fanout.FanoutListener;
+import dev.fanout.Outcome;
+import dev.fanout.Projection;
+import dev.fanout.internal.bridge.HandlerEntry;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
+import dev.fanout.spring.boot.FanoutProjection;
+import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.spring.boot.fallback.Shop.Journal;
 import dev.fanout.spring.boot.fallback.Shop.Placed;
 import dev.fanout.testkit.FanoutTest;
@@ -31,6 +37,7 @@ import org.springframework.context.annotation.Scope;
 import org.springframework.context.annotation.ScopedProxyMode;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.CannotCreateTransactionException;
+import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.annotation.Transactional;
@@ -144,6 +151,10 @@ class UncountedFailuresTest {
     }
 
     static class RefusesReads implements TransactionExecutionListener {
+        RefusesReads(ConfigurableTransactionManager manager) {
+            manager.addListener(this);
+        }
+
         @Override
         public void beforeBegin(TransactionExecution transaction) {
             if (transaction.isReadOnly() && REFUSALS.getAndDecrement() > 0) {
@@ -170,6 +181,33 @@ class UncountedFailuresTest {
             }
         }
     }
+
+    /** Gives up at the first failure, and records whether that would count. */
+    abstract static class Observed implements FanoutListener {
+        @Override
+        public void gaveUp(String child, String instance, Event event, Outcome failure) {
+            CALLS.add(HandlerEntry.wasEntered(failure) ? "counts" : "does not count");
+        }
+    }
+
+    @FanoutProjection(name = "totals", stream = "purchases", noRetryOn = Exception.class)
+    static class DecodedProjection extends Observed {
+        @OnEvent("purchase.paid")
+        public void paid(OldPaid purchase) {}
+    }
+
+    @FanoutProjection(name = "totals", stream = "purchases", noRetryOn = Exception.class)
+    static class DecodingProjection extends Observed implements Projection {
+        @Override
+        @Transactional(readOnly = true)
+        public Outcome apply(Event event) {
+            return Outcome.skip(String.valueOf(event.payload().as(OldPaid.class)));
+        }
+    }
+
+    @Import(RefusesReads.class)
+    @FanoutProjection(name = "totals", stream = "purchases", noRetryOn = Exception.class)
+    static class RefusedProjection extends DecodingProjection {}
 
     private final TestDatabase database;
     private final HikariDataSource pool;
@@ -262,6 +300,18 @@ class UncountedFailuresTest {
 
             awaitFallbackAfterTwoCalls();
             assertThat(REFUSALS.get()).isNegative();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {DecodedProjection.class, DecodingProjection.class, RefusedProjection.class})
+    void a_projection_tells_its_own_failures_apart_too(Class<?> projection) {
+        try (Shop shop = new Shop(pool, false, projection, "fanout.streams.purchases.entities=purchase")) {
+            REFUSALS.set(1);
+            shop.publish(new NewPaid("a", "WALLET"));
+
+            await().atMost(TIMEOUT).until(() -> !CALLS.isEmpty());
+            assertThat(CALLS).containsExactly(projection == DecodingProjection.class ? "counts" : "does not count");
         }
     }
 
