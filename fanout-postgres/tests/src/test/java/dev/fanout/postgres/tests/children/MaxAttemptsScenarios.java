@@ -989,13 +989,13 @@ abstract class MaxAttemptsScenarios<T> extends MaxAttemptsFixture<T> {
         }
     }
 
-    record OldPayment(Method by) {
+    record OldPayment(OldPayment.Method by) {
         enum Method {
             CARD
         }
     }
 
-    record NewPayment(Method by) {
+    record NewPayment(NewPayment.Method by) {
         enum Method {
             CARD,
             WALLET
