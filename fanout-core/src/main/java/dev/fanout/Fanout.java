@@ -23,6 +23,7 @@ import dev.fanout.internal.bridge.Acknowledgements;
 import dev.fanout.internal.bridge.CallThread;
 import dev.fanout.internal.bridge.DeliveryScope;
 import dev.fanout.internal.bridge.HandlerCall;
+import dev.fanout.internal.bridge.HandlerEntry;
 import dev.fanout.internal.cluster.FilterRollout;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.lag.RenamedChildProblems;
@@ -586,6 +587,11 @@ public final class Fanout<T> implements AutoCloseable {
 
     long nanoTime() {
         return engine.store().platform().nanoTime();
+    }
+
+    /** Decodes a typed handler's payload. A failure here is not the handler's own. */
+    static <P> P decodeForHandler(EventType<P> type, Event event) {
+        return HandlerEntry.before(() -> type.decode(event));
     }
 
     /**

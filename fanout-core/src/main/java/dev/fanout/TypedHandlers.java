@@ -3,7 +3,6 @@ package dev.fanout;
 
 import dev.fanout.ChildSpec.TransactionalHandler;
 import dev.fanout.ChildSpec.TransactionalReset;
-import dev.fanout.internal.bridge.HandlerEntry;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -24,7 +23,7 @@ record TypedHandlers<T>(
 
     record Route<P, T>(EventType<P> type, TransactionalHandler<? super P, T> handler) {
         void call(Event event, T tx) throws Exception {
-            handler.handle(HandlerEntry.before(() -> type.decode(event)), event, tx);
+            handler.handle(Fanout.decodeForHandler(type, event), event, tx);
         }
     }
 
