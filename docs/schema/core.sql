@@ -248,6 +248,8 @@ create table fanout.parked_entity (
     event_attempts    integer not null default 0,
     summary           text,
     rejected_by       text,
+    undecided_version bigint,
+    undecided_since   timestamp with time zone,
     PRIMARY KEY (attachment, entity_no)
 );
 CREATE INDEX parked_entity_wish ON fanout.parked_entity USING btree (attachment, partition, asked_at, entity_no) WHERE wish IS NOT NULL;
