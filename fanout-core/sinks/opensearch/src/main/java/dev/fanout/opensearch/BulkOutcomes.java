@@ -134,8 +134,11 @@ final class BulkOutcomes {
 
     /** Returns the outcome of an item that failed for another reason than a version conflict. */
     Outcome refused(Reply item, boolean usedPipeline) {
-        // The processor "fail" gives status 500, although its condition is usually about the document.
-        if ((item.status() != 400 && !item.errorType().equals("fail_processor_exception"))
+        // One document can cause status 500, as in a pipeline's processor, or any status of a remote model.
+        boolean mayBeDocument = item.status() == 400
+                || item.status() == 500
+                || (item.status() != 429 && item.errorReason().startsWith("Error from remote service"));
+        if (!mayBeDocument
                 || PIPELINE_OUTAGE.matcher(item.errorReason()).lookingAt()
                 || item.errorType().equals("index_closed_exception")
                 || item.errorType().equals("routing_missing_exception")
@@ -149,6 +152,10 @@ final class BulkOutcomes {
                 return Outcome.park(index + " refused the document (" + limit.group() + "): raise "
                         + limitSetting(limit.group(1)) + " or index fewer fields, then requeue");
             }
+        }
+        if (item.status() != 400) {
+            return Outcome.failed(new FanoutException(index + " could not write the document (" + item.summary()
+                    + "): if this persists, check the ingest pipeline and the server's log"));
         }
         String message = index + " refused the document with " + item.errorType() + field(item)
                 + ": correct the mapping, the document function or the ingest pipeline, then requeue";

@@ -164,6 +164,31 @@ class OpenSearchEngineTest {
     }
 
     @Test
+    void a_document_that_fails_its_pipeline_with_status_500_is_retried_alone() throws Exception {
+        start(server.sink(name)).ensureIndex();
+        // A document without a name makes the pipeline call itself, which the server refuses with status 500.
+        String pipeline = "/_ingest/pipeline/" + name;
+        server.ok("PUT", pipeline, """
+                {"processors": [{"trim": {"field": "name", "on_failure": [{"pipeline": {"name": "%s"}}]}}]}""".formatted(name));
+        server.ok("PUT", "/" + name + "/_settings", "{\"index.default_pipeline\": \"" + name + "\"}");
+        List<Append> appends = new ArrayList<>();
+        for (int i = 0; i < 20; i++) {
+            appends.add(rename(EntityRef.of("asset", "a" + i), "healthy"));
+        }
+        appends.add(1, Append.to(PUMP).event("asset.renamed", Map.of()));
+
+        fanout.inTransaction(tx -> fanout.append(tx, appends));
+
+        await().atMost(LIMIT).until(() -> server.search(name).size() == 20);
+        await().atMost(LIMIT)
+                .untilAsserted(() -> assertThat(
+                                child().failure().map(Status.Failure::cause).orElse(""))
+                        .contains("status 500"));
+        server.ok("PUT", pipeline, "{\"processors\": []}");
+        await().atMost(LIMIT).until(() -> server.search(name).containsKey(PUMP));
+    }
+
+    @Test
     void rebuilds_switch_the_alias_and_discard_stale_versions() throws Exception {
         OpenSearchSink sink = start(server.sink(name));
         deliver(rename(PUMP, "pump"), rename(VALVE, "valve").deleted());

@@ -75,7 +75,7 @@ class OpenSearchSinkTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {403, 429, 500, 503})
+    @ValueSource(ints = {403, 429, 503})
     void an_item_that_the_cluster_cannot_take_ends_the_prefix_with_an_outage(int status) throws Exception {
         String refused =
                 "{\"index\": {\"status\": " + status + ", \"error\": {\"type\": \"busy\", \"reason\": \"secret\"}}}";
@@ -85,6 +85,21 @@ class OpenSearchSinkTest {
 
         assertThat(outcomes).hasSize(2).startsWith(Outcome.applied());
         assertThat(outage(outcomes.get(1))).contains("status " + status).doesNotContain("secret");
+    }
+
+    @Test
+    void status_500_for_one_item_fails_that_event_and_is_no_outage() throws Exception {
+        String failed = """
+                {"index": {"status": 500, "error": {"type": "null_pointer_exception", "reason": "secret"}}}""";
+        responder = (exchange, documents) -> items(exchange, List.of(CREATED, failed, CREATED));
+
+        List<Outcome> outcomes = sink().build().apply(events(3));
+
+        assertThat(outcomes).hasSize(2).startsWith(Outcome.applied());
+        assertThat(((Outcome.Failed) outcomes.get(1)).cause())
+                .isNotInstanceOf(OutageException.class)
+                .hasMessageContaining("status 500 null_pointer_exception")
+                .hasMessageNotContaining("secret");
     }
 
     @Test
@@ -138,6 +153,12 @@ class OpenSearchSinkTest {
             undecided | 400 | illegal_argument | Pipeline processor configured for non-existent pipeline [secret]
             undecided | 400 | status           | Error from remote service: the input secret is too long
             undecided | 500 | fail_processor   | secret is not allowed
+            undecided | 500 | null_pointer     | secret is null
+            undecided | 500 | ingest_processor | secret cannot be processed
+            undecided | 403 | status           | Error from remote service: the content filter blocks secret
+            outage    | 429 | status           | Error from remote service: secret
+            outage    | 500 | illegal_state    | Model not ready yet: secret
+            outage    | 503 | no_shard         | secret
             parked    | 400 | illegal_argument | field [secret] not present as part of path [secret]
             parked    | 400 | illegal_argument | unable to convert [Model not ready yet] to integer
             parked    | 400 | mapper_parsing   | failed to parse field [secret]
