@@ -5,8 +5,10 @@ import dev.fanout.Event;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.internal.transaction.JoiningAttributeSource;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.sql.Connection;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -53,9 +55,15 @@ record FallbackMethod(InvocableMethod invocable, @Nullable MethodTransaction tra
                 invocable, transaction, propagation == TransactionDefinition.PROPAGATION_REQUIRES_NEW);
     }
 
-    /** Lists the methods of a name, inherited ones included. */
+    /**
+     * Lists the methods that an attribute names, inherited ones included. Kotlin appends {@code -hash} to the name of a function that
+     * takes a value class, and {@code $module} to that of an internal one. Its helpers, such as {@code name$default}, are static.
+     */
     static List<Method> named(Class<?> owner, String name) {
-        MethodFilter named = candidate -> candidate.getName().equals(name);
+        MethodFilter named = candidate -> candidate.getName().equals(name)
+                || (candidate.getName().matches(Pattern.quote(name) + "[-$].+")
+                        && !Modifier.isStatic(candidate.getModifiers())
+                        && !candidate.isSynthetic());
         return List.copyOf(MethodIntrospector.selectMethods(owner, named));
     }
 

@@ -22,9 +22,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.util.ReflectionUtils.MethodFilter;
 
 /** A checked {@link FanoutSubscriber} method with its gap method. */
 final class SubscriberMethod implements Subscriber {
@@ -101,9 +99,7 @@ final class SubscriberMethod implements Subscriber {
 
     /** Lists the methods that have the name of a subscriber's gap method. */
     static List<Method> gapMethods(Class<?> owner, Method subscriber) {
-        String name = annotationOf(subscriber).onGap();
-        MethodFilter named = candidate -> candidate.getName().equals(name);
-        return List.copyOf(MethodIntrospector.selectMethods(owner, named));
+        return FallbackMethod.named(owner, annotationOf(subscriber).onGap());
     }
 
     /** Returns whether another subscriber of the bean names a subclass's event type, or receives it through a closer class. */
