@@ -39,6 +39,12 @@ public final class CursorReporter implements HangListener {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(CursorWorker.class);
 
+    /** The search for a poison event takes fewer failed lists than this: about three for each fourfold size. */
+    private static final int FAILED_LISTS_TO_WARN = 20;
+
+    /** Lists that fail further apart than this have unrelated causes. */
+    private static final long FAILED_LISTS_GAP = Duration.ofMinutes(1).toNanos();
+
     private final Attachment attachment;
     private final String child;
     private final int partition;
@@ -50,6 +56,12 @@ public final class CursorReporter implements HangListener {
     private HandlerTimes.@Nullable Meter meter;
     private int failures;
     private boolean namedEvent;
+
+    /** The lists that have failed since an event last failed alone. */
+    private int failedLists;
+
+    private long listFailedAt;
+    private boolean advisedMerge;
 
     /** Creates a reporter. It measures the calls of {@code timed}, if that is given. */
     public CursorReporter(
@@ -117,7 +129,13 @@ public final class CursorReporter implements HangListener {
         boolean suspect = alone && cause != null && FailureKind.of(cause) != FailureKind.LIKELY_OUTAGE;
         Event event = record == null ? null : record.event();
         FailedEvent described = event == null ? null : describe(event, pause, suspect && !event.erased());
-        store(explanation, FailurePolicy.kindOf(failedOutcome), described);
+        if (takesLists && event == null && pause.isZero()) {
+            // The status MUST NOT show this failure: the events are repeated singly at once, and may all succeed.
+            listFailed(failedOutcome);
+        } else {
+            failedLists = 0;
+            store(explanation, FailurePolicy.kindOf(failedOutcome), described);
+        }
         // Lists fail before their poison event is known. Their warnings must not displace the one that names it.
         if (failures == 1 || (takesLists && event != null && !namedEvent)) {
             namedEvent = event != null;
@@ -138,6 +156,21 @@ public final class CursorReporter implements HangListener {
             node.unknownEventHandler().accept(attachment.declared(), UnknownEvent.of(event, unknown.why()));
         }
         node.listener().failed(child, partition, failures, cause, pause);
+    }
+
+    /** Warns once if lists keep failing, and no event is the cause. */
+    private void listFailed(Outcome failure) {
+        long now = node.platform().nanoTime();
+        failedLists = now - listFailedAt < FAILED_LISTS_GAP ? failedLists + 1 : 1;
+        listFailedAt = now;
+        if (failedLists == FAILED_LISTS_TO_WARN && !advisedMerge) {
+            advisedMerge = true;
+            LOG.warn(
+                    "{} lists keep failing although each of their events succeeds alone, which slows the handler. Merge"
+                            + " the events of a list by key before you write them, or lower maxBatch: {}",
+                    label,
+                    FailurePolicy.summarize(failure));
+        }
     }
 
     /** Reports that a shared transaction was rolled back, and for how long events get a transaction each. */
@@ -230,6 +263,7 @@ public final class CursorReporter implements HangListener {
 
     /** Reports an entity whose parking is committed. */
     void parked(LogRecord record, Blocked blocked, Outcome failure) {
+        failedLists = 0;
         warnThrottled(
                 "parked an entity, see children().parked(..)",
                 "{} parked {} at version={} after attempts={}: {}",

@@ -26,10 +26,12 @@ import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -49,6 +51,7 @@ import org.springframework.transaction.annotation.Transactional;
 class ListHandlerFailuresTest {
 
     private static final String BOOKED = "select no from booking order by no";
+    private static final String MERGE = "Merge the events of a list by key before you write them, or lower maxBatch";
     private static final Set<Integer> POISON = ConcurrentHashMap.newKeySet();
 
     abstract static class Handler {
@@ -102,6 +105,18 @@ class ListHandlerFailuresTest {
             if (orders.size() > 1 && POISON.add(0)) {
                 new CountDownLatch(1).await();
             }
+        }
+    }
+
+    /** Runs the statement into which {@code reWriteBatchedInserts} turns a batch of upserts. */
+    static class Upserts extends Handler {
+        @Transactional
+        @FanoutHandler("totals")
+        public void add(List<Placed> orders) {
+            bookings.write(orders);
+            String rows = String.join(", ", Collections.nCopies(orders.size(), "('ada', 1)"));
+            bookings.jdbc.update(
+                    "insert into total values " + rows + " on conflict (customer) do update set n = total.n + 1");
         }
     }
 
@@ -195,6 +210,32 @@ class ListHandlerFailuresTest {
             await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(log.getAll())
                             .contains("entity=default/order/o" + no + " version=1 delivery failed"));
+            assertThat(log.getAll()).doesNotContain(MERGE);
+        });
+    }
+
+    @Test
+    void one_warning_advises_to_merge_lists_whose_events_succeed_alone(CapturedOutput log) {
+        database.execute("create table total (customer text primary key, n integer)");
+        runner(pool, Upserts.class).run(context -> {
+            Bookings bookings = deliver(context, placed(400, 400));
+
+            assertThat(database.number("select n from total")).isEqualTo(400);
+            assertThat(bookings.sizes()).filteredOn(size -> size > 1).hasSizeGreaterThan(20);
+            assertThat(log.getAll()).containsOnlyOnce(MERGE).contains("cannot affect row a second time");
+            assertThat(engine(context).status().children())
+                    .allSatisfy(child -> assertThat(child.failure()).isEmpty());
+        });
+    }
+
+    @Test
+    void many_poison_events_bring_no_advice_to_merge(CapturedOutput log) {
+        IntStream.range(1, 30).forEach(no -> POISON.add(no * 37));
+        runner(pool, Parks.class).run(context -> {
+            deliver(context, placed(1_110, 1_110));
+
+            assertThat(booked()).isEqualTo(1_110 - 29);
+            assertThat(log.getAll()).doesNotContain(MERGE);
         });
     }
 
