@@ -24,6 +24,6 @@ record NodeContext<T>(
 
     /** Returns a runner for a worker, without starting it. */
     WorkerRunner runner(Worker worker) {
-        return new WorkerRunner(store.platform(), worker, databaseOutageTracker);
+        return new WorkerRunner(store.platform().forRetries(), worker, databaseOutageTracker);
     }
 }

@@ -80,6 +80,16 @@ public interface Platform {
     default void inheritFromCaller() {}
 
     /**
+     * Returns the platform of the workers that wait for retries. A test can move its clock forward, so a reading of that clock MUST
+     * NOT be compared with this platform's, or with the database's.
+     *
+     * @return a view of this platform, or this platform itself
+     */
+    default Platform forRetries() {
+        return this;
+    }
+
+    /**
      * Returns a random number, independent of those generated in other processes.
      *
      * @return 64 random bits

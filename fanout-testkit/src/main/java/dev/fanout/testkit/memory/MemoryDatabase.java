@@ -9,9 +9,11 @@ import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Platform;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.internal.store.Timers;
+import dev.fanout.testkit.internal.StoredWait;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -19,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BinaryOperator;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -360,14 +363,33 @@ public final class MemoryDatabase {
     }
 
     /**
-     * Makes the waiting timers and delayed records due earlier, without changing the clock. Running nodes may not notice;
+     * Makes the waiting timers, delayed records and stored retries due earlier, without changing the clock. Running nodes may not notice;
      * application tests call {@code TestTime.advance} instead.
      *
      * @param by how much earlier
      */
-    public synchronized void advanceTime(Duration by) {
+    public void advanceTime(Duration by) {
+        advanceTime(by, timer -> true);
+    }
+
+    /**
+     * Like {@link #advanceTime(Duration)}, for some of the timers.
+     *
+     * @param by how much earlier
+     * @param moves selects the timers by the id of their first event
+     * @hidden
+     */
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+    public synchronized void advanceTime(Duration by, Predicate<String> moves) {
         Instant now = clock.instant();
-        timers.advance(by, now);
+        timers.advance(by, now, moves);
+        parked.age(by);
+        claims.age(by);
+        queues.blocks
+                .rows()
+                .toList()
+                .forEach(row -> queues.blocks.put(
+                        row.block(), row.partition(), row.triedAt().minus(by)));
         layout.layout().attachments().stream()
                 .filter(child -> !child.delay().isZero())
                 .collect(Collectors.toMap(
@@ -377,6 +399,42 @@ public final class MemoryDatabase {
                 .forEach((stream, longestDelay) -> log.ageUntil(stream, by, now.minus(longestDelay)));
         undoLog.commit();
         undoLog.flush();
+    }
+
+    /**
+     * {@return the time by the database's clock}
+     *
+     * @hidden
+     */
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+    public Instant now() {
+        return clock.instant();
+    }
+
+    /**
+     * {@return the timers, delayed records and retries that wait}
+     *
+     * @hidden
+     */
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+    public synchronized List<StoredWait> waits() {
+        List<StoredWait> waits = new ArrayList<>();
+        timers.all().forEach(row -> waits.add(new StoredWait(StoredWait.Kind.TIMER, row.id(), 0, row.fireAt())));
+        Instant now = clock.instant();
+        for (Layout.Attachment child : layout.layout().attachments()) {
+            log.commitTimes(child.stream())
+                    .map(committed -> committed.plus(child.delay()))
+                    .filter(due -> !child.delay().isZero() && due.isAfter(now))
+                    .forEach(due -> waits.add(new StoredWait(StoredWait.Kind.DELAYED, child.child(), 0, due)));
+            parked.waits(child).forEach(waits::add);
+        }
+        queues.instances()
+                .filter(instance -> !instance.removed())
+                .flatMap(instance -> Stream.concat(
+                        claims.waits(instance.no(), instance.queue()),
+                        queues.blocks.waits(instance.no(), instance.queue())))
+                .forEach(waits::add);
+        return waits;
     }
 
     /** {@return the number of timers whose next attempt is due} */

@@ -31,7 +31,13 @@ final class TimerTable {
             Instant fireAt,
             long entityVersion,
             int attempts,
-            @Nullable String cause) {}
+            @Nullable String cause) {
+
+        /** Returns the id of its first event, which tells it from a later timer with the same key. */
+        String id() {
+            return timer.append().events().get(0).id().toString();
+        }
+    }
 
     TimerTable(UndoLog undoLog) {
         this.undoLog = undoLog;
@@ -73,9 +79,9 @@ final class TimerTable {
         writes.forEach((key, row) -> row.ifPresentOrElse(this::put, () -> undoLog.remove(rows, key)));
     }
 
-    /** Makes every timer due earlier. A timer that was not due yet gets its next attempt now at the earliest, so it is not overdue. */
-    void advance(Duration by, Instant now) {
-        all().forEach(row -> {
+    /** Makes some timers due earlier. A timer that was not due yet gets its next attempt now at the earliest, so it is not overdue. */
+    void advance(Duration by, Instant now, Predicate<String> ids) {
+        all().filter(row -> ids.test(row.id())).forEach(row -> {
             Timer was = row.timer();
             Timer timer = new Timer(was.key(), was.dueAt().minus(by), was.append(), was.streams(), was.historyOnly());
             Instant shifted = row.fireAt().minus(by);

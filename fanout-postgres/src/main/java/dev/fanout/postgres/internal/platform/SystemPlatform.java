@@ -30,6 +30,7 @@ public final class SystemPlatform implements Platform {
     private final BufferedSecureRandom random = new BufferedSecureRandom();
     private final PlatformThreads threads;
     private final ScheduledThreadPoolExecutor timer;
+    private final SkippingPlatform retries = new SkippingPlatform(this);
     private volatile WorkerPool pool;
 
     private SystemPlatform(String name) {
@@ -98,6 +99,11 @@ public final class SystemPlatform implements Platform {
     @Override
     public boolean isInside() {
         return threads.owns(Thread.currentThread());
+    }
+
+    @Override
+    public Platform forRetries() {
+        return retries;
     }
 
     @Override

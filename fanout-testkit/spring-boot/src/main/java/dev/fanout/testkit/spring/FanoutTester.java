@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
@@ -75,8 +76,12 @@ public final class FanoutTester {
      * @throws IllegalStateException if the calling thread is in a transaction
      */
     public Status awaitCaughtUp(Duration timeout) {
+        return awaitCaughtUp(timeout, FanoutTester::backlog);
+    }
+
+    private Status awaitCaughtUp(Duration timeout, Function<Status, List<String>> eventBacklog) {
         await("fanout has not caught up", timeout, () -> SearchIndexes.rebuildStale(fanout.get()), pending -> pending);
-        Status status = await("fanout has not caught up", timeout, this::progress, Progress::backlog)
+        Status status = await("fanout has not caught up", timeout, () -> progress(eventBacklog), Progress::backlog)
                 .status();
         SearchIndexes.refresh(fanout.get());
         return status;
@@ -85,14 +90,14 @@ public final class FanoutTester {
     private record Progress(Status status, List<String> backlog) {}
 
     /** An event can start a refresh, which appends events, so the status is read before and after the documents. */
-    private Progress progress() {
+    private Progress progress(Function<Status, List<String>> eventBacklog) {
         Status status = fanout.get().status();
-        List<String> backlog = backlog(status);
+        List<String> backlog = new ArrayList<>(eventBacklog.apply(status));
         List<String> definitions = PendingDocuments.definitions(status);
         if (backlog.isEmpty() && !definitions.isEmpty()) {
             backlog.addAll(PendingDocuments.describe(fanout.get().inspect(), definitions, status));
             status = fanout.get().status();
-            backlog.addAll(backlog(status));
+            backlog.addAll(eventBacklog.apply(status));
         }
         return new Progress(status, backlog);
     }
@@ -146,18 +151,23 @@ public final class FanoutTester {
     }
 
     /**
-     * Makes all waiting timers and delayed events due earlier, and waits until those that are then due have been processed. No clock
-     * changes. See {@link TestTime#advance}.
+     * Lets time pass for timers, delayed events and retries, and waits until those that become due have run, and any fallback after
+     * them. A handler may still be failing afterwards. The application's clock does not change. See {@link TestTime#advance}.
      *
-     * @param by how much earlier
+     * @param by how much time passes
      * @return the status afterwards
      * @throws AssertionError if fanout does not catch up within 30 seconds, before or afterwards
      * @throws IllegalStateException if the calling thread is in a transaction
      */
     public Status advanceTime(Duration by) {
-        awaitCaughtUp();
+        awaitCaughtUp(TIMEOUT, FanoutTester::backlogWithoutFailures);
         TestTime.advance(by, fanout.get());
-        return awaitCaughtUp();
+        return awaitCaughtUp(TIMEOUT, FanoutTester::backlogWithoutFailures);
+    }
+
+    /** {@link TestTime} waits for a child that has failed, unless that child waits for a retry. */
+    private static List<String> backlogWithoutFailures(Status status) {
+        return backlog(status, child -> child.failure().isEmpty());
     }
 
     static <T> T await(String failure, Duration timeout, Supplier<T> read, Function<T, List<String>> backlog) {
@@ -185,13 +195,17 @@ public final class FanoutTester {
     }
 
     static List<String> backlog(Status status) {
+        return backlog(status, child -> true);
+    }
+
+    private static List<String> backlog(Status status, Predicate<Status.Child> awaited) {
         List<String> reasons = new ArrayList<>();
         if (status.waiting() > 0) {
             reasons.add(status.waiting()
                     + " event(s) wait in the outbox; is the context stopped, or fanout.append-only set?");
         }
         for (Status.Child child : status.children()) {
-            if (child.lag().events() > 0) {
+            if (child.lag().events() > 0 && awaited.test(child)) {
                 reasons.add(
                         "child '" + child.child() + "' is " + child.lag().events() + " event(s) behind in partition "
                                 + child.partition()

@@ -135,6 +135,22 @@ class AutoConfigureFanoutTest {
     }
 
     @Test
+    void time_advances_while_a_handler_fails_and_then_brings_its_retry() throws Exception {
+        shop.down = true;
+        try {
+            place("retried");
+            tester.advanceTime(Duration.ofMinutes(10));
+            assertThat(shop.viewed).doesNotContain("retried");
+        } finally {
+            shop.down = false;
+        }
+
+        tester.advanceTime(Duration.ofMinutes(2));
+
+        assertThat(shop.viewed).contains("retried");
+    }
+
+    @Test
     void waits_until_a_queue_is_empty() throws Exception {
         tester.awaitCaughtUp();
         Queue mail = fanout.queue("mail");

@@ -197,6 +197,12 @@ class PostgresTimersTest extends TimersContract<Connection> {
                 PreparedStatement shift = connection.prepareStatement(Sql.named("advance-time", "schema", "fanout"));
                 Statement query = connection.createStatement()) {
             shift.setLong(1, ofHours(24).toMillis() * 1000);
+            shift.setArray(
+                    2,
+                    connection.createArrayOf(
+                            "text",
+                            database.column("select event_ids[1] from fanout.timer")
+                                    .toArray()));
             shift.execute();
             try (ResultSet due = query.executeQuery("select string_agg(key, ',' order by fire_at, key desc)"
                     + " from fanout.timer where fire_at <= now()")) {
