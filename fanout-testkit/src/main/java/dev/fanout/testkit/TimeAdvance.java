@@ -4,7 +4,7 @@ package dev.fanout.testkit;
 import dev.fanout.Fanout;
 import dev.fanout.Status;
 import dev.fanout.internal.bridge.EngineAccess;
-import dev.fanout.postgres.internal.platform.SkippingPlatform;
+import dev.fanout.internal.store.SkippingPlatform;
 import dev.fanout.testkit.StoredTimes.Snapshot;
 import dev.fanout.testkit.internal.StoredWait;
 import dev.fanout.testkit.internal.StoredWait.Kind;

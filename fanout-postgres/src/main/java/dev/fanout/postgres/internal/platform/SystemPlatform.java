@@ -2,6 +2,7 @@
 package dev.fanout.postgres.internal.platform;
 
 import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.SkippingPlatform;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

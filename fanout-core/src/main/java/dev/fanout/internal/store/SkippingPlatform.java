@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.postgres.internal.platform;
+package dev.fanout.internal.store;
 
-import dev.fanout.internal.store.Platform;
 import java.time.Duration;
 import java.util.List;
 
@@ -15,7 +14,8 @@ public final class SkippingPlatform implements Platform {
     private volatile long skipped;
     private int tasks;
 
-    SkippingPlatform(Platform system) {
+    /** Creates a view whose clock begins at that of {@code system}. */
+    public SkippingPlatform(Platform system) {
         this.system = system;
     }
 
