@@ -24,10 +24,10 @@ class PublicApiTest {
 
     /**
      * The members that may name an internal type. The Javadoc hides them. The engine reads a store's parts through the
-     * first, and fanout's own tests call the others.
+     * first, and fanout's own tests and {@code TestTime} call the others.
      */
     private static final Pattern HIDDEN_MEMBER =
-            Pattern.compile("(.*#storage|.*\\.MemoryDatabase#(connect|ageRecords|removeRecords)) -> .*");
+            Pattern.compile("(.*#storage|.*\\.MemoryDatabase#(connect|ageRecords|removeRecords|waits)) -> .*");
 
     private static final Path ROOT = root();
     private static final Path LIST = ROOT.resolve("docs/maintainers/public-types.txt");
