@@ -74,7 +74,7 @@ public final class ChildTombstoneRouter {
         // A rename gives the child new leases.
         this.hasUntrackedDeliveries =
                 partition.lease().token() > 1 || !attachment.formerNames().isEmpty();
-        this.trackedSince = partition.now();
+        this.trackedSince = partition.storage().platform().nanoTime();
     }
 
     /** Loads the evidence for the tombstones among the records. MUST precede {@link #bypassesFilter}. */
@@ -100,7 +100,7 @@ public final class ChildTombstoneRouter {
                     ForeignVersionDetector.isRepartitioned(partition.storage(), partition.attachment());
         }
         if (readsLog && hasUntrackedDeliveries) {
-            long elapsed = partition.now() - trackedSince;
+            long elapsed = partition.storage().platform().nanoTime() - trackedSince;
             trackedSinceByDatabase = partition.storage().retention().now().minusNanos(elapsed);
         }
     }
@@ -173,7 +173,7 @@ public final class ChildTombstoneRouter {
     /** Call when the cursor is reloaded. It may move back, and positions may then hold other records. */
     public void reset() {
         hasUntrackedDeliveries |= hasAccepted;
-        trackedSince = partition.now();
+        trackedSince = partition.storage().platform().nanoTime();
         declinable.clear();
         declined.clear();
     }

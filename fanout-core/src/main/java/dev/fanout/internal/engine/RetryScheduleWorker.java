@@ -105,14 +105,15 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
             transientPoll = null;
             signal.run();
         } else {
-            recovery.failed(callBegun, store.platform().nanoTime());
+            recovery.failed(callBegun, store.platform().forRetries().nanoTime());
         }
     }
 
     @Override
     public void recovered(Layout.Attachment attachment, int scheduledRetries) {
         Recovery recovery = waiting.get(attachment.no());
-        if (recovery != null && recovery.add(scheduledRetries, store.platform().nanoTime())) {
+        if (recovery != null
+                && recovery.add(scheduledRetries, store.platform().forRetries().nanoTime())) {
             signal.run();
         }
     }
@@ -171,7 +172,7 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
     }
 
     private NextStep pollTransient(Parked retries) {
-        long now = store.platform().nanoTime();
+        long now = store.platform().forRetries().nanoTime();
         List<Duration> schedule = FailurePolicy.TRANSIENT_SCHEDULE;
         Deadline poll = transientPoll;
         boolean isDue = poll == null || poll.isExpired(now);

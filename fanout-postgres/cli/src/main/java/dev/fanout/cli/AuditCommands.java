@@ -43,7 +43,10 @@ final class AuditCommands implements Action {
 
     /** The argument that names an audit. */
     static final class Name {
-        @Parameters(index = "0", paramLabel = "NAME", description = "The audit. A handler's audit has the handler's name.")
+        @Parameters(
+                index = "0",
+                paramLabel = "NAME",
+                description = "The audit. A handler's audit has the handler's name.")
         String value = "";
     }
 

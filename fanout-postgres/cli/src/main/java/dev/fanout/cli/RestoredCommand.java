@@ -18,7 +18,8 @@ final class RestoredCommand implements Action {
     public Exit run(Session session) {
         Children<?> children = session.fanout().children();
         confirmation.require(
-                session, "fence all running workers and mark every handler with an external store as needing a rebuild");
+                session,
+                "fence all running workers and mark every handler with an external store as needing a rebuild");
         session.fanout().restored();
         List<String> marked = children.list().stream()
                 .filter(child -> child.needsRebuild() && child.state() != Children.State.DETACHED)

@@ -3,6 +3,7 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.internal.store.Blocks.Block;
 import dev.fanout.internal.store.Blocks.Decided;
+import dev.fanout.testkit.internal.StoredWait;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -41,6 +42,18 @@ final class BlockTable {
 
     Optional<BlockRow> find(long instance, long entityNo) {
         return Optional.ofNullable(blocks.get(new BlockKey(instance, entityNo)));
+    }
+
+    /** Lists an instance's parked entities. */
+    Stream<StoredWait> waits(long instance, String queue) {
+        return rows(instance)
+                .filter(row -> row.block().parked())
+                .map(row -> new StoredWait(
+                        StoredWait.Kind.SCHEDULED,
+                        queue,
+                        scheduledRetries.getOrDefault(
+                                new BlockKey(instance, row.block().entityNo()), 0),
+                        row.triedAt()));
     }
 
     Stream<EventRow> events() {

@@ -9,6 +9,7 @@ import dev.fanout.internal.store.Claims.Holding;
 import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.ItemRetries.Requeued;
 import dev.fanout.internal.store.StoredCauses;
+import dev.fanout.testkit.internal.StoredWait;
 import dev.fanout.testkit.memory.QueueTable.QueuedItem;
 import java.time.Duration;
 import java.time.Instant;
@@ -390,6 +391,36 @@ final class ClaimTable {
 
     Stream<UnsettledItem> of(long instanceNo) {
         return ItemKey.of(instanceNo, unsettledItems).values().stream();
+    }
+
+    /** Makes the waiting items due earlier, and the dead ones older. */
+    void age(Duration by) {
+        for (UnsettledItem entry : List.copyOf(unsettledItems.values())) {
+            if (entry.itemState() == ItemState.WAITING || entry.itemState() == ItemState.DEAD) {
+                put(new UnsettledItem(
+                        entry.item(),
+                        entry.itemState(),
+                        entry.due().minus(by),
+                        entry.attempts(),
+                        entry.failures(),
+                        entry.cause(),
+                        entry.since().minus(by)));
+            }
+        }
+    }
+
+    /** Lists an instance's waiting items, and the dead ones that a schedule may requeue. */
+    Stream<StoredWait> waits(long instanceNo, String queue) {
+        return of(instanceNo).flatMap(entry -> {
+            ItemKey key = new ItemKey(instanceNo, entry.item().no());
+            int retries = scheduledRetries.getOrDefault(key, 0);
+            if (entry.itemState() == ItemState.DEAD && retryableAttempts.getOrDefault(key, -1) == entry.attempts()) {
+                return Stream.of(new StoredWait(StoredWait.Kind.SCHEDULED, queue, retries, entry.since()));
+            }
+            return entry.itemState() == ItemState.WAITING
+                    ? Stream.of(new StoredWait(StoredWait.Kind.RETRY, queue, retries, entry.due()))
+                    : Stream.empty();
+        });
     }
 
     private void put(UnsettledItem entry) {

@@ -19,6 +19,7 @@ import dev.fanout.internal.store.Parked.Request;
 import dev.fanout.internal.store.Parked.Selected;
 import dev.fanout.internal.store.Parked.Waiting;
 import dev.fanout.internal.store.ParkedCause;
+import dev.fanout.testkit.internal.StoredWait;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -537,6 +538,42 @@ final class ParkedTable {
     private void requestRetry(ParkedRow row) {
         PendingRequest request = new PendingRequest(requestCount++, Action.REQUEUE, 0);
         undoLog.put(entities, row.parkedKey(), row.asked(request));
+    }
+
+    /** Moves each entity's last failure back, so that its retry is due earlier. */
+    void age(Duration by) {
+        Map.copyOf(counts).forEach((key, count) -> {
+            Instant since = count.undecidedSince();
+            if (since != null) {
+                undoLog.put(
+                        counts, key, new Tally(count.version(), count.failures(), count.summary(), since.minus(by)));
+            }
+        });
+        for (ParkedRow row : List.copyOf(entities.values())) {
+            undoLog.put(
+                    entities,
+                    row.parkedKey(),
+                    new ParkedRow(
+                            row.parkedKey(),
+                            row.partition(),
+                            row.cause(),
+                            row.attempts(),
+                            row.parkedAt(),
+                            row.lastTriedAt().minus(by),
+                            row.pending(),
+                            row.requestCount()));
+        }
+    }
+
+    /** Lists the entities that have a request, or that a schedule may requeue. */
+    Stream<StoredWait> waits(Layout.Attachment attachment) {
+        return oldestFirst(attachment)
+                .filter(row -> row.requestCount() != null || row.cause().retryable())
+                .map(row -> new StoredWait(
+                        row.requestCount() == null ? StoredWait.Kind.SCHEDULED : StoredWait.Kind.RETRY,
+                        attachment.child(),
+                        retries(row),
+                        row.lastTriedAt()));
     }
 
     private int retries(ParkedRow row) {

@@ -14,7 +14,9 @@ WITH shift AS (
              GROUP BY a.stream) d
      WHERE l.stream = d.stream AND l.committed_at > d.oldest
 ), parked AS (
-    UPDATE {{schema}}.parked_entity p SET last_tried_at = p.last_tried_at - s.amount FROM shift s
+    UPDATE {{schema}}.parked_entity p
+       SET last_tried_at = p.last_tried_at - s.amount, undecided_since = p.undecided_since - s.amount
+      FROM shift s
 ), items AS (
     UPDATE {{schema}}.queue_held h
        SET due_at = h.due_at - s.amount, held_at = h.held_at - s.amount

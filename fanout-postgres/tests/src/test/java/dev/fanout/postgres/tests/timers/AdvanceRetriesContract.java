@@ -19,6 +19,7 @@ import dev.fanout.Store;
 import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.TestTime;
 import java.io.IOException;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -73,6 +74,21 @@ abstract class AdvanceRetriesContract<T> {
         assertThat(fellBack).isEmpty();
         TestTime.advance(ofHours(2), first, second);
         assertThat(calls).hasSize(4);
+        assertThat(fellBack).containsExactly("7");
+    }
+
+    @Test
+    void lock_timeouts_reach_the_fallback_once_undecided_for_has_passed() throws Exception {
+        Fanout<T> fanout = start(child -> child.transactional((event, tx) -> {
+                    throw new SQLException("canceling statement due to lock timeout", "55P03");
+                })
+                .maxAttempts(3)
+                .fallback((event, cause, tx) -> fellBack.add(event.entity().id())));
+        place(fanout, "7");
+
+        TestTime.advance(ofMinutes(10), fanout);
+        assertThat(fellBack).isEmpty();
+        TestTime.advance(ofHours(4), fanout);
         assertThat(fellBack).containsExactly("7");
     }
 
